@@ -83,6 +83,8 @@ const PARTS: Readonly<Record<Part, { needs?: readonly Part[]; effect?: string }>
 /** The part whose failure a code reports. A check names the part itself if the code does not tell. Other findings are neither causes nor effects. */
 const PART_OF: Readonly<Partial<Record<ErrorCode, Part>>> = {
   'safety.vault-old': 'vault',
+  'vault.diverged': 'vault',
+  'vault.identity-wrong': 'vault',
   'status.open-access': 'access',
   'status.policies-ignored': 'access',
   'check.next-boot': 'next-boot',

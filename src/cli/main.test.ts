@@ -45,6 +45,12 @@ describe('help', () => {
     ])
       expect(await run(argv)).toMatchObject({ code: 0, out: expect.stringMatching(/^Usage: keelson backup create /) });
   });
+  it('lists the global options once, and not for each command', async () => {
+    expect((await run(['--help'])).out).toContain('--no-color');
+    const { out } = await run(['backup', 'create', '--help']);
+    expect(out).not.toContain('--no-color');
+    expect(out).toContain('keelson --help lists');
+  });
   it('names only commands that there are to whoever comes from another tool', () => {
     const names = everyCommand().flatMap((command) => (command.parent?.parent === null ? [command.name()] : []));
     expect(names.filter((name) => foreignCommands.has(name))).toEqual([]);

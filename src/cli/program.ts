@@ -30,7 +30,6 @@ export function buildProgram(dispatch: Dispatch, output: ProgramOutput): Command
       throw new CommanderError(0, 'commander.version', 'the version was asked for');
     })
     .exitOverride()
-    .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: output.out,
       writeErr: output.err,
@@ -56,6 +55,9 @@ ${exampleText(rootExamples)}
 Exit codes:
   0 ok   1 error   2 changes pending (plan --detailed-exitcode)   3 unhealthy (status, check)
   4 lock held   5 refused by a safety rule   130 interrupted`,
+  );
+  program.addHelpText('afterAll', ({ command }) =>
+    command === program ? '' : '\nkeelson --help lists the options of all commands, such as -f, -o, -v and --yes.',
   );
   return program;
 }

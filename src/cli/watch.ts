@@ -21,7 +21,7 @@ export async function watching(session: Session, look: (session: Session) => Pro
   let isOpen = false;
   const shown: Session = {
     ...session,
-    // Watch mode always shows the top of the report. An infinite height stops the report from repeating its verdict at the bottom.
+    // Watch mode always shows the top of the report. An infinite height stops the report from moving its verdict to the bottom.
     rows: Number.POSITIVE_INFINITY,
     tell: (text) => void notes.push(text),
     during: (whom, work) => (isOpen ? work : session.during(whom, work)),

@@ -9,6 +9,7 @@ import type { IntentOf } from '../plan/types.ts';
 import { workflowOf } from '../plan/workflows/index.ts';
 import { NO_HISTORY } from '../ports/history.ts';
 import { revokedGrants } from '../state/control-plane/revoked-rights.ts';
+import { hasNoLeader } from '../state/etcd/member-health.ts';
 import { theftWork } from '../state/history.ts';
 import { keysMoved } from '../steps/rotation/keys-moved.ts';
 import { unfitFindings } from './check.ts';
@@ -164,6 +165,7 @@ async function planIntent(
     report: {
       ...planReport(context, intent, withFindings(result, [...before, ...behind])),
       ...(changes && { changes }),
+      ...(hasSteps && hasNoLeader(view) && { noLeader: true }),
     },
     // The run does not take its lock on workers that are unreachable or refuse the SSH login.
     locked: withoutDead(ports, view, intent).machines,

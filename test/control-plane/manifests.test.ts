@@ -90,7 +90,7 @@ describe('a namespace for editors', () => {
     const step = spaces({ name: 'earlier', editors }, { name: 'theirs', editors });
     expect(await step.plan()).toEqual([
       'change the existing namespace earlier: Pod Security none -> baseline',
-      'change the existing namespace theirs: keelson.dev/rights none -> cluster, Pod Security none -> baseline',
+      'change the existing namespace theirs: label it as managed by keelson, Pod Security none -> baseline',
       'editors in earlier: add ci',
       'editors in theirs: add ci',
     ]);

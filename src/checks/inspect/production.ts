@@ -1,7 +1,7 @@
 import { finding } from '../../model/finding.ts';
 import { OLDEST_MINOR } from '../../model/kubernetes/minors.ts';
 import { minorOf } from '../../model/version.ts';
-import { controlPlaneDemands } from '../production/control-plane.ts';
+import { apart, controlPlaneDemands } from '../production/control-plane.ts';
 import { limitDemands } from '../production/limits.ts';
 import { peopleDemands } from '../production/people.ts';
 import type { DemandCheck, ProductionInput, Verdict } from '../production/types.ts';
@@ -34,6 +34,10 @@ const ACTIONS: Readonly<Record<string, string>> = {
  * manage. If a function returns null, the usual check decides.
  */
 const OWN: Readonly<Record<string, (input: ProductionInput) => Verdict | null>> = {
+  'control-plane.apart': ({ config }) => {
+    const { is, found } = apart(config);
+    return is === 'yours' ? { is: 'missing', found } : null;
+  },
   'control-plane.version': ({ config: { spec } }) =>
     minorOf(spec.kubernetesVersion) < OLDEST_MINOR
       ? { is: 'missing', found: `the support for ${spec.kubernetesVersion} has ended` }

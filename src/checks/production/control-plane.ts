@@ -19,16 +19,7 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
     part,
     demand: 'control plane apart from workers',
     fault: 'control planes run ordinary pods',
-    judge: ({ config }) => {
-      const open = controlPlanesOf(config).filter(({ taints }) => taints.length === 0);
-      if (open.length === 0) return { is: 'met', found: 'control planes take no ordinary pods' };
-      const names = open.map(({ name }) => name).join(', ');
-      return {
-        is: 'missing',
-        found: `${names} ${open.length === 1 ? 'takes' : 'take'} ordinary pods`,
-        next: 'remove taints: [] from these hosts',
-      };
-    },
+    judge: ({ config }) => apart(config),
   },
   {
     id: 'control-plane.replicated',
@@ -214,6 +205,16 @@ export const controlPlaneDemands: readonly DemandCheck[] = [
         : { is: 'met', found: 'keelson render --monitoring writes the files for Prometheus and Grafana' },
   },
 ];
+
+/** Finds control planes that take ordinary pods. The role `worker` asks for that, so only the user can judge it. */
+export function apart(config: ClusterConfig): ReturnType<DemandCheck['judge']> {
+  const open = controlPlanesOf(config).filter(({ taints }) => taints.length === 0);
+  if (open.length === 0) return { is: 'met', found: 'control planes take no ordinary pods' };
+  const found = `${open.map(({ name }) => name).join(', ')} ${open.length === 1 ? 'takes' : 'take'} ordinary pods`;
+  return open.every(({ isAlsoWorker }) => isAlsoWorker)
+    ? { is: 'yours', found, next: 'to keep pods off them, add workers, and give these hosts roles: [control-plane]' }
+    : { is: 'missing', found, next: 'remove taints: [] from these hosts, or from their group' };
+}
 
 /** Finds a zone whose loss would stop the cluster, because it contains the majority of etcd's members, or all API servers. */
 function zones(config: ClusterConfig): ReturnType<DemandCheck['judge']> {

@@ -26,7 +26,7 @@ export const peopleDemands: readonly DemandCheck[] = [
     id: 'people.authorization',
     part: 'people',
     demand: 'different permissions for different people',
-    fault: 'the same permissions for everybody',
+    fault: 'all users are administrators',
     judge: ({ config }) =>
       config.spec.access === undefined && config.spec.namespaces === undefined
         ? {

@@ -7,6 +7,7 @@ import { gatherLiveUse, type LiveUse, type NodeUse } from '../../facts/live-use.
 import { hostId } from '../../model/ids.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { KubeApi, KubePage } from '../../ports/kube-api.ts';
+import { apart } from './control-plane.ts';
 import { productionDemands } from './index.ts';
 import type { ProductionInput } from './types.ts';
 import { unlessWaiting } from './waiting.ts';
@@ -220,4 +221,16 @@ it('an audit log counts only when no API server waits for its flag', () => {
     return unlessWaiting('control-plane.audit', { is: 'met', found: '' }, waiting).is;
   };
   expect([verdict('+    - --audit-policy-file=/a'), verdict('+    - --profiling=false')]).toEqual(['missing', 'met']);
+});
+
+it('leaves control planes with the role worker to the user, with advice that fits the file', () => {
+  const first = (change: object) => {
+    const hosts = small.spec.hosts.map((host, n) => (n === 0 ? { ...host, ...change } : host));
+    return apart({ ...small, spec: { ...small.spec, hosts } });
+  };
+  expect(first({ roles: ['control-plane', 'worker'] })).toMatchObject({
+    is: 'yours',
+    next: expect.stringContaining('roles: [control-plane]'),
+  });
+  expect(first({ taints: [] })).toMatchObject({ is: 'missing', next: expect.stringContaining('taints: []') });
 });

@@ -45,7 +45,13 @@ export const workerDemands: readonly DemandCheck[] = [
       next: 'keep a spare machine; add or remove it in hosts, and run keelson apply',
     }),
   },
-  { id: 'workers.health', part, demand: 'sick nodes noticed', fault: 'nodes are sick, or not watched', judge: health },
+  {
+    id: 'workers.health',
+    part,
+    demand: 'monitoring of node health',
+    fault: 'nodes are unhealthy, or not monitored',
+    judge: health,
+  },
   {
     id: 'workers.hardware',
     part,

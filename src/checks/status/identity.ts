@@ -29,7 +29,8 @@ export const vault: StatusCheck = ({ view }) => {
   }
   if (fact.value.is === 'sealed') {
     const { code, because, action } = fact.value;
-    return [finding(code, 'error', `the vault cannot be opened: ${sanitizedLine(because)}; ${shown}`, { action })];
+    const why = sanitizedLine(because).replace(/\.$/, '');
+    return [finding(code, 'error', `the vault cannot be opened: ${why}; ${shown}`, { action })];
   }
   if (fact.value.is === 'absent') {
     const whose = owners(view);

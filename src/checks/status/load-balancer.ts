@@ -6,6 +6,7 @@ import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { hasMark } from '../../model/mark.ts';
+import { notJoined } from '../../state/etcd/new-member.ts';
 import { factIfKnown, textOn } from '../../state/fact.ts';
 import { endpointWord } from '../../state/network/endpoint.ts';
 import { endpointChange } from '../../state/network/endpoint-change.ts';
@@ -50,13 +51,20 @@ export const loadBalancer: StatusCheck = ({ view, kubernetes, strangers, logs })
   // Unknown MAC addresses that answer for the virtual IP are reported only if all machines were read. Otherwise one may belong to an unread machine.
   const usurpers = otherListedHolders(view);
   const unlisted = reached.allAsked && usurpers.length === 0 ? strangers : [];
+  // A machine that has not joined has no local load balancer yet.
+  const isSeen = ({ host }: Symptom): boolean =>
+    host === undefined ||
+    view.desired.config.spec.controlPlane?.loadBalancer?.kind !== 'local' ||
+    !notJoined(view).includes(host);
   const on = [...holdersOf(view.desired), ...view.desired.controlPlanes.keys()];
   return [
     ...unlisted.map((mac): Symptom => ({ ...strangerFinding(mac, reached), isOwn: true })),
     ...(reached.holders.length === 0 ? [] : usurpers).map(
       (host): Symptom => ({ ...usurperFinding(host, reached), isOwn: true }),
     ),
-    ...endpointFindings(endpoint, reached).map((found) => ({ ...found, on })),
+    ...endpointFindings(endpoint, reached)
+      .filter(isSeen)
+      .map((found) => ({ ...found, on })),
     ...balancerFindings(view, logs),
   ];
 };

@@ -51,14 +51,17 @@ export const notMade: StatusCheck = ({ view, kubernetes, plan }) => {
   return [finding('status.not-made', 'warning', message, insteadOfApply(plan))];
 };
 
-export const apiServers = ofCluster(({ view, logs }, { servers: all }) => {
-  const servers = all.flatMap((server) => {
+export const apiServers = ofCluster(({ view, logs, plan }, { servers: all, asked }) => {
+  const isSeen = (host: HostId): boolean => view.facts.hosts.get(host)?.machine.is === 'known';
+  // A machine that is not a control plane yet is skipped here. It is reported as a missing node.
+  const joined = all.filter(({ host, ready }) => ready || nodeStateOf(view, host)?.kubeconfigs.has('admin') !== false);
+  const isUnseen = ({ host }: Finding): boolean => view.desired.machines.some(({ id }) => id === host && !isSeen(id));
+  // The API still answers on control planes that cluster.yaml no longer lists. Other findings report listed machines that do not answer.
+  if (joined.length === 0 && asked) return plan.ok ? [] : plan.refusals.filter((refusal) => !isUnseen(refusal));
+  const servers = (joined.length === 0 ? all : joined).map((server) => {
     const { host } = server;
-    // A machine that is not a control plane yet is skipped here. It is reported as a missing node.
-    if (server.ready !== true && nodeStateOf(view, host)?.kubeconfigs.has('admin') === false) return [];
     const cause = logs.get(host)?.causes.get('kube-apiserver');
-    const isSeen = view.facts.hosts.get(host)?.machine.is === 'known';
-    return { ...server, isSeen, exits: cause && causeFinding('status.api-server', cause, host) };
+    return { ...server, isSeen: isSeen(host), exits: cause && causeFinding('status.api-server', cause, host) };
   });
   const isUp = servers.some(({ ready }) => ready);
   return serverFindings(servers, isUp);

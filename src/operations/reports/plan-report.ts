@@ -23,6 +23,8 @@ export interface PlanReport {
   changes?: readonly FieldChange[];
   /** Set if `apply` saves the data of etcd before the first step. */
   savesFirst?: true;
+  /** Set on a plan of `apply` if etcd has no leader now. */
+  noLeader?: true;
 }
 
 export function planReport(

@@ -20,6 +20,13 @@ export function founds(process: EtcdProcessFact): boolean {
   return process.is === 'running' && process.argv.includes('--initial-cluster-state=new');
 }
 
+/** Whether the members of a finished etcd that answer all report that they have no leader. */
+export function hasNoLeader({ desired, facts: { etcd } }: View): boolean {
+  const endpoints = etcd.is === 'known' && desired.cluster.phase === 'handed-over' ? etcd.value.endpoints.values() : [];
+  const leaders = [...endpoints].flatMap(({ status }) => (status.is === 'ok' ? [status.value.leaderId] : []));
+  return leaders.length > 0 && leaders.every((id) => id === null);
+}
+
 /** Returns why the member is not a healthy voter of this cluster; null when it is one. */
 export function memberHealth(view: View, on: HostId): string | null {
   if (view.facts.etcd.is === 'unknown') return view.facts.etcd.because;

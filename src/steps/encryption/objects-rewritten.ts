@@ -25,6 +25,8 @@ const ROUNDS = 5;
 const PAUSE_MS = 2_000;
 const TELL_EVERY = 1_000;
 
+const NAMES: Readonly<Record<Encryptable, string>> = { secrets: 'Secrets', configmaps: 'ConfigMaps' };
+
 type Params = { history: 'clear' | 'keep' };
 
 /**
@@ -38,12 +40,14 @@ export const objectsRewritten = defineStep<Params, Params>({
   attempts: 3,
   settleMs: 10_000,
   parse: (params) => ({ history: wordParam(params, 'history', ['clear', 'keep']) }),
-  title: () => 'rewrite Secrets and ConfigMaps with the current encryption',
+  title: () => 'rewrite stored objects with the current encryption',
   reads: () => ['etcd', 'kube', 'vault'],
   judge: (_params, view) => {
     const state = view.desired.encryption;
-    const isDone = state === undefined || isProved(view, state);
-    return verdictFor(isDone ? [] : [{ summary: 'their content does not change; afterwards each is checked in etcd' }]);
+    if (state === undefined || isProved(view, state)) return verdictFor([]);
+    const names = state.resources.map((resource) => NAMES[resource]).join(' and ');
+    const what = names === '' ? 'decrypt all objects' : `encrypt all ${names} with the current key`;
+    return verdictFor([{ summary: `${what} in etcd, without changing their content` }]);
   },
   apply: async ({ history }, ctx, view) => {
     const [state, cluster] = [view.desired.encryption, liveCluster(view)];

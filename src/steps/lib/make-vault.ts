@@ -17,7 +17,7 @@ export async function makeVault(
   });
   if (created.identityMade !== null)
     note(
-      `made the age identity ${created.identityMade}: keep a copy of it, without it the vault cannot be opened`,
+      `keep a copy of the new age identity ${created.identityMade}, for example in a password manager: the vault and the backups cannot be opened without it`,
       'important',
     );
 }

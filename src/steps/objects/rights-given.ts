@@ -8,7 +8,7 @@ import { canonicalJson } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import { readQuantity } from '../../model/quantity.ts';
 import type { KubeApplied } from '../../ports/kube-api.ts';
-import { amountsOf, POD_SECURITY, pullSecretsOf, READERS } from '../../render/rights.ts';
+import { amountsOf, POD_SECURITY, pullSecretsOf, READERS, RIGHTS } from '../../render/rights.ts';
 import { liveCluster } from '../../state/cluster-view.ts';
 import { retryWhenApiReady } from '../kubernetes/control-plane/api-server.ts';
 import { verdictFor } from '../lib/compare.ts';
@@ -171,6 +171,10 @@ function labelsText(view: View, before: KubeObject, after: KubeObject): string {
   const now = dryRun?.is === 'ok' ? (dryRun.object.metadata.labels ?? {}) : { ...old, ...after.metadata.labels };
   return Object.keys({ ...old, ...now })
     .filter((name) => old[name] !== now[name])
-    .map((name) => `${name === POD_SECURITY ? 'Pod Security' : name} ${old[name] ?? 'none'} -> ${now[name] ?? 'none'}`)
+    .map((name) =>
+      name === RIGHTS && old[name] === undefined
+        ? 'label it as managed by keelson'
+        : `${name === POD_SECURITY ? 'Pod Security' : name} ${old[name] ?? 'none'} -> ${now[name] ?? 'none'}`,
+    )
     .join(', ');
 }

@@ -29,6 +29,7 @@ import { drainNode, returnNode, usersCommandChanges } from '../drain/drain-node.
 import { recordMemberConfig } from '../etcd/etcd-member.ts';
 import { etcdStarts } from '../etcd/etcd-starts.ts';
 import { resignLeadership } from '../etcd/leadership.ts';
+import { othersServe } from '../kubernetes/control-plane/api-server.ts';
 import { awaitComponent } from '../kubernetes/control-plane/control-plane-component.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { defineStep } from '../lib/types.ts';
@@ -121,7 +122,7 @@ export const controlPlaneUpgraded = defineStep<{ from: string; to: string }, Sto
       ],
       effect: alone
         ? 'It is the only API server: the API is unavailable for about half a minute. Pods keep running.'
-        : 'The other API servers keep serving meanwhile.',
+        : othersServe(view),
     };
   },
   apply: async (hop, ctx, view, on) => {

@@ -23,7 +23,7 @@ export const vaultCopied = defineStep<{ after: string }, { after: 'inventory' | 
   risk: 'safe',
   attempts: 2,
   parse: textParams('after'),
-  title: (_params, on) => `bring the records of the vault on ${on} up to date`,
+  title: (_params, on) => `update the vault’s copy on ${on}`,
   reads: (_params, on) => [{ on, fact: 'files' }, 'vault'],
   judge: (_params, view, on) => {
     const files = factOf(view, on, 'files');

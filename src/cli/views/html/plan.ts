@@ -4,7 +4,7 @@ import type { Layout } from '../../../operations/reports/layout.ts';
 import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import type { Plan, PlannedStep } from '../../../plan/types.ts';
 import { areMany } from '../human/host-names.ts';
-import { disturbed, laterLines, leavingText, paceLines, SAVES_FIRST } from '../human/plan.ts';
+import { disturbed, laterLines, leavingText, NO_LEADER, paceLines, SAVES_FIRST } from '../human/plan.ts';
 import { marginOf } from '../human/plan-step.ts';
 import { type FieldLine, fieldLines, rightsChanges, riskySteps, UNCHANGED } from '../human/plan-summary.ts';
 import { pluralize } from '../human/text.ts';
@@ -53,7 +53,7 @@ function worstOf(steps: readonly PlannedStep[]): PlannedStep['risk'] {
   return WORST_FIRST.find((risk) => steps.some((step) => step.risk === risk)) ?? 'safe';
 }
 
-function verdictOf({ result, unfit }: PlanReport): Toned {
+function verdictOf({ result, unfit, noLeader }: PlanReport): Toned {
   if (!result.ok) return { text: 'refused: this change cannot be made now', tone: 'bad' };
   if (unfit.length > 0) return { text: 'refused until the errors below are fixed', tone: 'bad' };
   const { steps } = result.plan;
@@ -65,6 +65,7 @@ function verdictOf({ result, unfit }: PlanReport): Toned {
   });
   const where = machines === 0 ? '' : ` on ${pluralize(machines, 'machine')}`;
   const text = `${pluralize(steps.length, 'step')}${where}: ${risks.join(', ')}`;
+  if (noLeader) return { text: `${text}; ${NO_LEADER}`, tone: 'bad' };
   const tone = RISK_TONES[worstOf(steps)];
   if (rightsChanges(result.plan).length === 0) return { text, tone };
   return { text: `${text}; permissions change`, tone: tone === 'good' ? 'warn' : tone };

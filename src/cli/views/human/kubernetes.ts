@@ -10,13 +10,15 @@ import type { Style } from './style.ts';
 import { table } from './table.ts';
 import { escapeControls, joinAllWords, pluralize, wrap } from './text.ts';
 
-/** Returns the lines about API servers, nodes, and the active controller manager and scheduler. `joining` lists machines that no apply has added yet. */
+/**
+ * Returns the lines about API servers, nodes, and the active controller manager and scheduler. `joining` lists machines that no apply has added yet. `isTold`
+ * says whether a finding reports the problem of a machine.
+ */
 export function kubernetesLines(
   report: KubernetesReport,
   joining: readonly HostId[],
-  style: Style,
-  verbose: boolean,
-  columns: number,
+  isTold: (name: string) => boolean,
+  { style, verbose, columns }: { style: Style; verbose: boolean; columns: number },
 ): string[] {
   const { endpoint, made, asked, nodes, leases, workloads } = report;
   const room = columns - 2;
@@ -24,20 +26,26 @@ export function kubernetesLines(
   if (made === false) return [head, '  not made yet', ''];
   const servers = report.servers.filter(({ host }) => !joining.includes(host));
   const joined = nodes.filter(({ host }) => host === null || !joining.includes(host));
+  const why = servers.every(({ ready }) => ready === false) ? 'No API server is ready' : 'The API could not be asked';
   return [
     head,
-    ...(asked ? [] : [style.yellow('  No API server is ready, so the nodes are shown as cluster.yaml lists them.')]),
-    ...(verbose || !servers.every(({ ready }) => ready === true)
-      ? serverTable(servers, style, room)
-      : wrap(`${pluralize(servers.length, 'API server')} ready: ${versionsOf(servers)}`, room)
-    ).map((line) => `  ${line}`),
-    ...servers.flatMap((server) => serverProblem(server, style, columns)),
+    ...(asked
+      ? []
+      : wrap(`${why}, so the nodes are shown as cluster.yaml lists them.`, columns, '  ').map(style.yellow)),
+    ...serverLines(servers, style, verbose, room).map((line) => `  ${line}`),
+    ...servers.filter(({ host }) => !isTold(host)).flatMap((server) => serverProblem(server, style, columns)),
     ...nodeTable(joined, style, verbose, room).map((line) => `  ${line}`),
-    ...joined.flatMap((node) => nodeProblem(node, style, columns)),
+    ...joined.filter(({ name }) => !isTold(name)).flatMap((node) => nodeProblem(node, style, columns)),
     ...(leases.length === 0 ? [] : wrap(leases.map((lease) => leaseText(lease, style)).join(', '), columns, '  ')),
     ...workloadLines(workloads, style, room).map((line) => `  ${line}`),
     '',
   ];
+}
+
+function serverLines(servers: readonly ApiServerReport[], style: Style, verbose: boolean, room: number): string[] {
+  if (servers.length === 0) return [];
+  if (verbose || !servers.every(({ ready }) => ready === true)) return serverTable(servers, style, room);
+  return wrap(`${pluralize(servers.length, 'API server')} ready: ${versionsOf(servers)}`, room);
 }
 
 /** Lists the distinct versions of the API servers: `v1.36.3`, or `v1.36.3 and v1.35.1` during an upgrade. */

@@ -5,7 +5,7 @@ import type { PlanReport } from '../../../operations/reports/plan-report.ts';
 import { timeLeft } from '../../../operations/reports/time-left.ts';
 import type { LeavingMachine, Plan, PlannedStep } from '../../../plan/types.ts';
 import { findingsBlock } from './finding.ts';
-import { areMany, MOST_TWINS, namesOf } from './host-names.ts';
+import { areMany, MOST_TWINS, names, namesOf } from './host-names.ts';
 import { newMachines, outlineLines } from './plan-outline.ts';
 import {
   type Change,
@@ -37,6 +37,8 @@ const TITLES = {
   'put-back': 'Rollback to the data before the restore',
 } as const satisfies Record<PlanReport['intent']['kind'], string>;
 
+export const NO_LEADER = 'etcd has no leader, and takes no writes';
+
 /** Formats a plan for the terminal. It shows the steps on each host and the order of disruptions, or the reasons why the plan is refused. */
 export function planLines(report: PlanReport, options: PlanViewOptions): string[] {
   const { style, columns, diff, verbose, isTerminal } = options;
@@ -60,10 +62,11 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
     ];
   }
   const pace = paceLines(plan);
+  const outage = report.noLeader ? `; ${style.red(NO_LEADER)}` : '';
   const isOutline = !(verbose || diff || options.brief === true) && newMachines(plan).size > 0;
   const machines = byHost(plan, report.hosts).filter(({ host }) => host !== OPERATOR && host !== KUBERNETES).length;
   return [
-    `${style.bold(`${what} for cluster ${cluster}`)}: ${pluralize(plan.steps.length, 'step')}${machines > 0 ? ` on ${pluralize(machines, 'machine')}` : ''}`,
+    `${style.bold(`${what} for cluster ${cluster}`)}: ${pluralize(plan.steps.length, 'step')}${machines > 0 ? ` on ${pluralize(machines, 'machine')}` : ''}${outage}`,
     '',
     ...changedFieldLines(changes, options),
     ...rightsLines(plan, options),
@@ -84,8 +87,11 @@ export function planLines(report: PlanReport, options: PlanViewOptions): string[
 function machineLines(plan: Plan, report: PlanReport, options: PlanViewOptions): string[] {
   const { style, columns, diff, verbose, brief } = options;
   const numbers = new Map(plan.steps.map((s, n) => [s.id, n + 1]));
-  const shown = byHost(brief === true ? { ...plan, steps: plan.steps.filter(isNotable) } : plan, report.hosts);
-  return (verbose ? shown.map((first) => [first]) : alike(shown, report, diff)).flatMap(([first, ...twins]) => {
+  const steps = brief === true ? plan.steps.filter(isNotable) : plan.steps;
+  // Almost every change renews the vault's copies, so these steps share one line.
+  const copies = verbose || diff ? [] : steps.filter(({ kind }) => kind === 'vault-copied');
+  const shown = byHost({ ...plan, steps: steps.filter((step) => !copies.includes(step)) }, report.hosts);
+  const lines = (verbose ? shown.map((first) => [first]) : alike(shown, report, diff)).flatMap(([first, ...twins]) => {
     if (first === undefined) return [];
     const head = (group: Group): string =>
       group.host === OPERATOR
@@ -109,6 +115,10 @@ function machineLines(plan: Plan, report: PlanReport, options: PlanViewOptions):
         : twins.flatMap((twin) => [`${head(twin)}: ${sameAs(first, [twin], numbers, style)}`, ''])),
     ];
   });
+  if (copies.length === 0) return lines;
+  const where = style.bold(names([...new Set(copies.map(({ on }) => on))]));
+  const which = `${copies.length === 1 ? 'step' : 'steps'} ${ranges(copies.map(({ id }) => numbers.get(id) ?? 0))}`;
+  return [...lines, ...wrap(`${where}: update the vault’s copy, ${which}`, columns), ''];
 }
 
 /** The changes of these safe steps may hold advice: a user's CA expires early, backup targets need a key, pods need a restart. */

@@ -130,14 +130,16 @@ export function summaryLines(given: RunReport, { style, next }: SummaryOptions):
     ...(by('waiting') > 0 ? [`${by('waiting')} not started`] : []),
   ];
   const hosts = [...new Set(steps.filter((s) => s.state === 'changed' && s.on !== OPERATOR).map((s) => s.on))];
+  const toKeep = steps.filter(({ kind }) => kind === TELLS_TO_KEEP).flatMap(({ notes }) => notes);
   return [
     `${outcomeText(runs.at(-1) ?? report, style)} in ${took(whole)}: ${parts.join(', ')}.`,
     ...(hosts.length > 0 ? [`  changed: ${hosts.join(', ')}`] : []),
     ...writesLines(report, style),
     ...runs.map(({ run }) => style.dim(`  keelson runs show ${run ?? ''}`)),
-    ...steps.filter((s) => s.kind === TELLS_TO_KEEP).flatMap((s) => s.notes.map((n) => style.yellow(`  ! ${n.text}`))),
     ...(report.kubeconfigsRevoked ? [style.yellow(`  ! ${KUBECONFIGS_REVOKED}`)] : []),
     ...next.map((line) => `  next: ${line}`),
+    ...(toKeep.length === 0 ? [] : ['', style.bold('Do this now')]),
+    ...toKeep.map(({ text }) => style.yellow(`  ! ${text}`)),
   ];
 }
 

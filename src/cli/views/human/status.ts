@@ -1,13 +1,14 @@
 import type { MemberReport, StatusReport } from '../../../operations/report-types.ts';
 import { backupText } from './backup.ts';
-import { findingsBlock } from './finding.ts';
+import { advisedLines, findingsBlock, likewise } from './finding.ts';
+import { type Folded, NAME } from './fold.ts';
 import { holdLines } from './holds.ts';
 import { kubernetesLines } from './kubernetes.ts';
 import { certificateLines } from './status-certificates.ts';
 import type { Style } from './style.ts';
 import { table } from './table.ts';
 import { bytes, escapeControls, harmlessReport, pluralize, wrap } from './text.ts';
-import { verdictLines } from './verdict.ts';
+import { causesOf, headlineOf, isDown, isLockedOut, verdictLines } from './verdict.ts';
 
 export interface StatusViewOptions {
   style: Style;
@@ -18,43 +19,88 @@ export interface StatusViewOptions {
   rows: number;
 }
 
-export function statusLines(given: StatusReport, { style, columns, verbose, rows }: StatusViewOptions): string[] {
+/** Returns the report for a terminal. It says each thing once, unless `verbose` asks for everything. */
+export function statusLines(given: StatusReport, options: StatusViewOptions): string[] {
+  const { style, columns, verbose, rows } = options;
   const report = harmlessReport(given);
+  const verdict = verdictLines(report, style, columns, verbose);
+  const body = [
+    ...stateLines(report, options),
+    ...(verbose ? findingsBlock('Findings', report.findings, style, columns) : otherFindings(report, style, columns)),
+  ].slice(0, -1);
+  const lines = [...verdict, '', ...body];
+  // The top of a long report scrolls away, so the verdict stands at its end.
+  return lines.length < rows ? lines : [...(verbose ? lines : body), '', ...verdict];
+}
+
+/** Shows the parts of the cluster. A part is left out if it could only show the effects of an outage. */
+function stateLines(report: StatusReport, options: StatusViewOptions): string[] {
+  const { style, columns, verbose } = options;
+  const { kubernetes, findings } = report;
+  const errors = verbose ? [] : findings.filter(({ severity }) => severity === 'error');
+  const named = new Set(errors.flatMap(({ host, message }) => `${host} ${message}`.match(NAME) ?? []));
+  const isTold = (name: string): boolean => named.has(name);
+  const isOutage = !verbose && errors.length > 0 && (isDown(report) || isLockedOut(report));
+  const isBrief = isOutage && kubernetes?.asked !== true;
+  return [
+    ...etcdLines(report, (name) => isTold(name) || (isOutage && isLockedOut(report)), options),
+    ...(kubernetes === undefined || isBrief ? [] : kubernetesLines(kubernetes, report.notJoined, isTold, options)),
+    ...backupLines(report, style, columns),
+    ...(isBrief ? [] : certificateLines(report, style, verbose, columns)),
+    ...(isBrief ? [] : holdLines(report.holds ?? [], style, columns)),
+  ];
+}
+
+/** `isTold` says whether a finding reports the problems of a member. */
+function etcdLines(
+  report: StatusReport,
+  isTold: (name: string) => boolean,
+  { style, columns, verbose }: StatusViewOptions,
+): string[] {
   const { etcd } = report;
-  const verdict = verdictLines(report, style, columns);
   const phase = etcd.phase === null || etcd.phase === 'handed-over' ? '' : `, ${etcd.phase}`;
   const id = verbose && etcd.clusterId !== null ? `, cluster id ${etcd.clusterId}` : '';
-  const lines = [
-    ...verdict,
-    '',
+  return [
     `${style.bold('etcd')} ${etcd.topology}${phase}${id}`,
     ...wrap(quorumText(report, style), columns, '  '),
     ...(etcd.asked || etcd.phase === 'new'
       ? []
       : [style.yellow('  etcd itself could not be asked: this is what machines and configuration show.')]),
     ...memberTable(report, style, verbose, columns - 2).map((line) => `  ${line}`),
-    ...etcd.members.flatMap((m) => problemsOf(m).flatMap((problem) => problemLines(m, problem, style, columns))),
+    ...etcd.members
+      // The table already says that a member is not in cluster.yaml.
+      .filter((m) => !isTold(label(m)) && (verbose || m.host !== null || m.problems.length > 1))
+      .flatMap((m) => problemsOf(m).flatMap((problem) => problemLines(m, problem, style, columns))),
     '',
-    ...(report.kubernetes === undefined
-      ? []
-      : kubernetesLines(report.kubernetes, report.notJoined, style, verbose, columns)),
-    ...backupLines(report, style, columns),
-    ...certificateLines(report, style, verbose, columns),
-    ...holdLines(report.holds ?? [], style, columns),
-    ...findingLines(report, style, verbose, columns),
-  ].slice(0, -1);
-  // In a long report the verdict at the top is no longer visible, so it is repeated at the end.
-  return lines.length < rows ? lines : [...lines, '', ...verdict];
+  ];
 }
 
-/** Lists the causes. Their effects are only counted, unless all is asked for. */
-function findingLines({ findings }: StatusReport, style: Style, verbose: boolean, columns: number): string[] {
-  const shown = findings.filter(({ cause }) => verbose || cause === undefined);
-  const lines = findingsBlock('Findings', shown, style, columns);
-  const left = findings.length - shown.length;
-  if (left === 0) return lines;
-  const more = `${pluralize(left, 'more finding')} ${left === 1 ? 'follows' : 'follow'} from these: -v shows all.`;
-  return lines.toSpliced(-1, 0, ...wrap(more, columns, '  ').map(style.dim));
+/** Lists the causes that the verdict has not named. Their effects are only counted, and so is everything that can wait during an outage. */
+function otherFindings(report: StatusReport, style: Style, columns: number): string[] {
+  const { findings } = report;
+  const causes = causesOf(report);
+  const headline = headlineOf(report, causes);
+  const isOutage = isDown(report) && !isLockedOut(report);
+  const failing = new Set(findings.flatMap(({ severity, host }) => (severity === 'error' ? (host ?? []) : [])));
+  const canWait = ({ finding: { code, severity, host, effects } }: Folded): boolean => {
+    // The differences of a failing machine mostly restate its failure.
+    if (code === 'status.drift' && host !== undefined && failing.has(host)) return true;
+    return isOutage && effects === undefined && (severity !== 'error' || code.startsWith('backup.'));
+  };
+  const others = causes.filter((group) => group !== headline);
+  const shown = others.filter((group) => !group.every(canWait));
+  const waiting = others.filter((group) => group.every(canWait)).flat();
+  const left = findings.filter(({ cause }) => cause !== undefined).length;
+  const more =
+    waiting.length > 0
+      ? `-v shows ${pluralize(left + waiting.length, 'more finding')}.`
+      : `${pluralize(left, 'more finding')} ${left === 1 ? 'follows' : 'follow'} from these: -v shows all.`;
+  const lines = [
+    ...(shown.length === 0 ? [] : [style.bold(headline === undefined ? 'Findings' : 'Other findings')]),
+    ...shown.flatMap((group) => advisedLines(group, style, columns, likewise(group))),
+    ...(left + waiting.length === 0 ? [] : wrap(more, columns, '  ').map(style.dim)),
+  ];
+  return lines.length === 0 ? [] : [...lines, ''];
 }
 
 /**

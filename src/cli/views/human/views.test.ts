@@ -5,6 +5,7 @@ import type { RunEvent } from '../../../model/events.ts';
 import { finding } from '../../../model/finding.ts';
 import { type HostId, hostId, OPERATOR, type RunId, type StepId } from '../../../model/ids.ts';
 import type { LockReport } from '../../../operations/lock.ts';
+import type { KubernetesReport } from '../../../operations/report-types.ts';
 import { listedRun, type RunReport, reportOf } from '../../../operations/reports/run-report.ts';
 import type { PlannedStep } from '../../../plan/types.ts';
 import {
@@ -207,6 +208,40 @@ describe('status', () => {
     expect(lines.slice(-4)).toEqual(verdict);
     expect(statusLines(statusReport, { ...at, verbose: true }).slice(-4)).not.toEqual(verdict);
   });
+  it('moves the verdict to the end where the first lines scroll away, and does not repeat it without -v', () => {
+    const shown = text(statusLines(statusReport, { ...at, rows: 10, verbose: false }));
+    expect(shown).toMatch(/^etcd external\n[\s\S]*\nCluster lab is degraded: .*(?:\n {2}.*){3}\n?$/);
+    expect(shown.match(/etcd-2 does not answer/g)).toHaveLength(1);
+  });
+  it('names a version without support once', () => {
+    const findings = [finding('status.kubernetes-support', 'warning', 'the support for v1.36.3 has ended')];
+    const shown = text(statusLines({ ...healthyReport, findings }, { ...at, verbose: false }));
+    expect(shown.match(/has ended|next:|status\.kubernetes-support/g)).toHaveLength(3);
+  });
+  it('gives advice once for machines that fail with different words', () => {
+    const away = (name: string, why: string) =>
+      finding('host.unreachable', 'error', `${name}: ${why}`, { host: name as HostId, action: `Bring ${name} back.` });
+    const findings = [away('etcd-1', 'no route'), away('etcd-2', 'timed out')];
+    const lines = statusLines({ ...statusReport, findings }, { ...at, verbose: false });
+    expect(lines.filter((line) => /no route|timed out|Bring/.test(line))).toEqual([
+      'Cluster lab is degraded: etcd-1: no route',
+      '  ✖ etcd-2: timed out',
+      '  next, likewise for etcd-2: Bring etcd-1 back.',
+    ]);
+  });
+  it('names the refusal to a person who cannot open the newest vault, and blames no API server', () => {
+    const findings = rankByCause(
+      [
+        finding('status.no-api-server', 'error', 'no API server is ready'),
+        finding('vault.identity-wrong', 'error', 'you are no recipient'),
+      ],
+      [],
+    );
+    const kubernetes = { ...(clusterStatusReport.kubernetes as KubernetesReport), asked: false };
+    const shown = text(statusLines({ ...clusterStatusReport, kubernetes, findings }, { ...at, verbose: false }));
+    expect(shown).toMatch(/^Cluster lab is not known to be healthy: you are no recipient\n {2}next: /);
+    expect(shown).not.toMatch(/API server/i);
+  });
   it('begins with the cause and its effects, and lists these only with -v', () => {
     const host = 'cp-0' as HostId;
     const message = 'the disk of cp-0 is full (/var/lib, 0 MiB free)';
@@ -254,7 +289,9 @@ describe('status', () => {
     const silent = { ...kubernetes, asked: false, nodes, leases: [] };
     const shown = (report: typeof kubernetes): string =>
       text(statusLines({ ...clusterStatusReport, kubernetes: report }, { ...at, verbose: false }));
-    expect(shown(silent)).toMatch(/No API server is ready, so[\s\S]*cp-0 +control-plane +not known +- +-\n/);
+    expect(shown(silent)).toMatch(/The API could not be asked, so[\s\S]*cp-0 +control-plane +not known +- +-\n/);
+    const servers = kubernetes.servers.map((server) => ({ ...server, ready: false }));
+    expect(shown({ ...silent, servers })).toContain('No API server is ready, so');
     expect(shown({ ...silent, made: false })).toContain('Cluster lab: Kubernetes not made yet');
     expect(shown({ ...silent, made: false })).not.toContain('API SERVER');
   });
@@ -332,7 +369,7 @@ describe('status', () => {
       problems: ['the machine cannot be looked at', 'it was not asked'],
     };
     const members = etcd.members.map((m) => ({ ...m, ...away }) as typeof m);
-    const lines = statusLines({ ...statusReport, etcd: { ...etcd, members } }, { ...at, verbose: false });
+    const lines = statusLines({ ...statusReport, findings: [], etcd: { ...etcd, members } }, { ...at, verbose: false });
     expect(lines.filter((line) => line.includes('was not asked'))).toEqual(
       members.map((m) => `  ! ${m.name}: the machine cannot be looked at; it was not asked`),
     );
@@ -435,6 +472,12 @@ describe('runs', () => {
     await expect(text(summaryLines(report, { style: plainStyle, next: ['keelson status'] }))).toMatchFileSnapshot(
       golden('summary'),
     );
+  });
+  it('ends the summary with the warning to copy a new identity, apart from the rest', () => {
+    const notes = [{ at: '', text: 'keep a copy' }];
+    const steps = report.steps.slice(0, 1).map((step) => ({ ...step, kind: 'cluster-identity', notes }));
+    const lines = summaryLines({ ...report, steps }, { style: plainStyle, next: ['keelson status'] });
+    expect(lines.slice(-4)).toEqual(['  next: keelson status', '', 'Do this now', '  ! keep a copy']);
   });
 });
 

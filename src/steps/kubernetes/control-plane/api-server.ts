@@ -6,6 +6,13 @@ import { type Limit, waitUntil } from '../../lib/wait.ts';
 
 const POLL_MS = 1_000;
 
+/** Describes the restart of one of several API servers. Local load balancers serve only their nodes, so a user's kubeconfig names one control plane. */
+export function othersServe({ desired }: View): string {
+  const isLocal = desired.config.spec.controlPlane?.loadBalancer?.kind === 'local';
+  const users = isLocal ? ' A kubeconfig that names this one gets no answer until it is back.' : '';
+  return `The other API servers keep serving meanwhile.${users}`;
+}
+
 /**
  * Waits for an API server, and then always rejects, so that the engine retries the step with fresh facts. A step calls this function when its facts contain no
  * ready API server.
@@ -14,7 +21,7 @@ export async function retryWhenApiReady(ctx: StepContext, view: View): Promise<n
   const back = await awaitApiServer(ctx, view);
   throw new KeelsonError(
     'kube.unreachable',
-    back ? 'no API server was ready, and one is now' : 'no API server of the cluster is ready',
+    back ? 'no API server was ready when the step began' : 'no API server of the cluster is ready',
   );
 }
 

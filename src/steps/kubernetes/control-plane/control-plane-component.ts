@@ -43,6 +43,7 @@ import { runOrThrow } from '../../lib/run-or-throw.ts';
 import { type Change, defineStep, type StepVerdict } from '../../lib/types.ts';
 import { waitUntil } from '../../lib/wait.ts';
 import { readNodeLogs } from '../kubeadm/run-kubeadm.ts';
+import { othersServe } from './api-server.ts';
 import { awaitHealthCheck } from './await-health-check.ts';
 import { awaitNodeLeases } from './await-node-leases.ts';
 import { tryManifest } from './try-manifest.ts';
@@ -189,13 +190,13 @@ function trialTitle(what: string, present: string | undefined, next: string): { 
   return before !== undefined && after === undefined ? { title: `roll ${what} back to ${before.from}` } : {};
 }
 
-function effectOf(component: Component, { desired }: View, runs: boolean): string | undefined {
+function effectOf(component: Component, view: View, runs: boolean): string | undefined {
   if (!runs) return 'It does not run now. If it starts before this step, it is restarted.';
-  const alone = desired.controlPlanes.size === 1;
+  const alone = view.desired.controlPlanes.size === 1;
   if (component === 'kube-apiserver')
     return alone
       ? 'It is the only API server: the API is unavailable for some seconds. Pods keep running.'
-      : 'The other API servers keep serving meanwhile.';
+      : othersServe(view);
   return alone ? `For some seconds no ${component} is at work. Pods keep running.` : undefined;
 }
 
