@@ -6,7 +6,7 @@ import { isUnmounted, kubeletNotMounted, notMounted } from '../../state/etcd/mis
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { returnedData } from '../../state/etcd/returned-data.ts';
 import { newerKeelson } from '../../state/newer-keelson.ts';
-import { joinWords, sanitizedLine } from '../text.ts';
+import { joinWords, quoted, sanitizedLine } from '../text.ts';
 import { GO_ON, lostData, recordOf, traces } from './data.ts';
 import { withoutQuorum } from './members.ts';
 import type { StatusCheck } from './types.ts';
@@ -29,7 +29,7 @@ export const vault: StatusCheck = ({ view }) => {
   }
   if (fact.value.is === 'sealed') {
     const { code, because, action } = fact.value;
-    const why = sanitizedLine(because).replace(/\.$/, '');
+    const why = quoted(because).replace(/\.$/, '');
     return [finding(code, 'error', `the vault cannot be opened: ${why}; ${shown}`, { action })];
   }
   if (fact.value.is === 'absent') {

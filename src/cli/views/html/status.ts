@@ -181,6 +181,6 @@ function kubernetesSection(kubernetes: KubernetesReport, { notJoined }: StatusRe
       nameList(same.map(({ name }) => name)),
     ]),
   );
-  const unasked = 'No API server is ready, so the state of the nodes is not known.';
+  const unasked = 'The API could not be asked, so the state of the nodes is not known.';
   return section('Kubernetes', [figures, servers, entries(problems)], asked ? undefined : unasked);
 }
