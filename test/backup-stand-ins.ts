@@ -8,6 +8,7 @@ case "$*" in
   "put keelson/backup "*) printf '%s\\n' "$3" >"$STAND/key" ;;
   "endpoint status"*)
     echo '[{"Status":{"version":"3.6.8","dbSize":20480,"dbSizeInUse":20480,"leader":1,"header":{"member_id":2}}}]' ;;
+  "endpoint hashkv --cluster"*) cat "$STAND/hashes" ;;
   "endpoint hashkv"*) echo '[{"HashKV":{"hash":77,"compact_revision":1}}]' ;;
   "snapshot save"*) echo data >"$3" ;;
   "lock "*) shift 4; exec "$@" ;;

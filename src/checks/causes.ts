@@ -93,6 +93,7 @@ const PART_OF: Readonly<Partial<Record<ErrorCode, Part>>> = {
   'safety.data-gone': 'data',
   'safety.all-data-gone': 'data',
   'status.alarm-corrupt': 'data',
+  'etcd.corrupt': 'data',
   'status.cluster-split': 'data',
   'status.container-runtime': 'runtime',
   'status.kubelet': 'kubelet',

@@ -5,7 +5,7 @@ import type { HostId } from '../model/ids.ts';
 import { parseCertificate } from '../model/x509.ts';
 import type { EtcdAdmin, EtcdEndpoint, EtcdValue, Reply, ServedCertificate } from '../ports/etcd-admin.ts';
 import { parseNote } from './encryption.ts';
-import { alarmsIn } from './etcd-alarms.ts';
+import { readHashes } from './etcd-hashes.ts';
 import type { EtcdEndpointFacts, EtcdFacts, View } from './types.ts';
 
 const NO_LEADER: Reply<EtcdValue> = { is: 'failed', reason: 'no-leader', message: 'the member sees no leader' };
@@ -16,32 +16,32 @@ export function clientEndpoint(desired: Pick<Desired, 'config'>, member: Member)
 
 /**
  * Queries every etcd member directly, because one member's report about another proves nothing. A leaving member is queried only if its machine is in `among`,
- * the set of reachable machines.
+ * the set of reachable machines. `compares` asks for the hashes of the members' data even if etcd has raised no alarm.
  */
 export async function readEtcd(
   desired: Desired,
   etcd: EtcdAdmin,
   signal: AbortSignal,
   among: { has: (host: HostId) => boolean } = new Set(),
+  compares = false,
 ): Promise<EtcdFacts> {
   const going = desired.leaving.flatMap(({ member, replaced }) =>
     member !== null && !replaced && among.has(member.host) ? [member] : [],
   );
-  const read = [...desired.members, ...going].map(
-    async (member): Promise<[HostId, EtcdEndpointFacts]> => [
-      member.host,
-      await readEndpoint(desired, member, etcd, signal),
-    ],
-  );
+  const read = [...desired.members, ...going].map(async (member) => ({
+    at: clientEndpoint(desired, member),
+    facts: await readEndpoint(desired, member, etcd, signal),
+  }));
   const found = await Promise.all(read);
-  const isCorrupt = found.some(([, { alarms }]) => alarmsIn(alarms).some(({ type }) => type === 'CORRUPT'));
-  if (!isCorrupt) return { endpoints: new Map(found) };
-  const hashed = found.map(async ([host, endpoint]): Promise<[HostId, EtcdEndpointFacts]> => {
-    const member = [...desired.members, ...going].find((one) => one.host === host);
-    if (member === undefined || endpoint.status.is === 'failed') return [host, endpoint];
-    return [host, { ...endpoint, hash: await etcd.hashKv(clientEndpoint(desired, member), '0', signal) }];
-  });
-  return { endpoints: new Map(await Promise.all(hashed)) };
+  const hashes = await readHashes(found, etcd, signal, compares);
+  return {
+    endpoints: new Map(
+      found.map(({ at: { host }, facts }) => {
+        const hash = hashes.get(host);
+        return [host, hash === undefined ? facts : { ...facts, hash }];
+      }),
+    ),
+  };
 }
 
 async function readEndpoint(
@@ -71,6 +71,7 @@ async function readEndpoint(
     status,
     members,
     linearizableRead: mapReply(read, () => true as const),
+    ...(read.is === 'ok' && { revision: read.value.revision }),
     // The status of a member lists the cluster's alarms among its errors.
     alarms: status.value.errors,
     ...(acceptsOther === undefined ? {} : { acceptsOther }),

@@ -10,6 +10,7 @@ import type { EtcdAdmin } from '../ports/etcd-admin.ts';
 import type { KubeApi } from '../ports/kube-api.ts';
 import type { Vault, VaultState } from '../ports/vault.ts';
 import { readEtcd } from './etcd.ts';
+import { differ } from './etcd-hashes.ts';
 import { type HostSources, type Memory, NOT_READ, readHosts } from './hosts.ts';
 import { readKube } from './kube.ts';
 import { withDryRuns } from './kube-dry-runs.ts';
@@ -48,7 +49,7 @@ export function viewReader(given: FactSources): ReadView {
     const desired = last?.facts.vault === vault ? last.desired : desiredFrom(vault);
     const [hosts, etcd, kube] = await Promise.all([
       readHosts(sources, memory, desired, refs, last, signal),
-      wants(refs, 'etcd') ? readEtcdFact(sources, desired, vault, refs, signal) : (last?.facts.etcd ?? NOT_READ),
+      wants(refs, 'etcd') ? readEtcdFact(sources, desired, vault, refs, last, signal) : (last?.facts.etcd ?? NOT_READ),
       wants(refs, 'kube') ? readKubeFact(sources, desired, vault, last, signal) : (last?.facts.kube ?? NOT_READ),
     ]);
     return { desired, facts: { hosts, etcd, kube, vault } };
@@ -97,6 +98,7 @@ async function readEtcdFact(
   desired: Desired,
   vault: Fact<VaultState>,
   refs: readonly FactRef[] | 'all',
+  last: View | null,
   signal: AbortSignal,
 ): Promise<ClusterFacts['etcd']> {
   if (vault.is === 'unknown') return { is: 'unknown', because: vault.because };
@@ -105,7 +107,10 @@ async function readEtcdFact(
   const nothingToAsk =
     vault.value.is === 'absent' || !vault.value.hasCaKey || (refs === 'all' && desired.cluster.phase === 'new');
   if (nothingToAsk) return known({ endpoints: new Map() }, sources.clock);
-  return known(await readEtcd(desired, sources.etcd, signal, sources.hosts), sources.clock);
+  // Steps read etcd too often to hash its data each time. They do so only until a known difference is gone.
+  const before = last?.facts.etcd.is === 'known' ? [...last.facts.etcd.value.endpoints.values()] : [];
+  const compares = refs === 'all' || last === null || differ(before.map(({ hash }) => hash));
+  return known(await readEtcd(desired, sources.etcd, signal, sources.hosts, compares), sources.clock);
 }
 
 async function readKubeFact(

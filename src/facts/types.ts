@@ -577,6 +577,8 @@ export interface EtcdEndpointFacts {
   members: Reply<{ clusterId: string; members: readonly EtcdMember[] }>;
   /** A linearizable read through this member. If it succeeds, the member takes part in a quorum. */
   linearizableRead: Reply<true>;
+  /** The revision of that read. */
+  revision?: string;
   alarms: readonly string[];
   /**
    * Whether the member also accepts certificates of the other CA. A rotation of etcd's CA has an old and a new CA: one signs certificates at present, and this
@@ -587,7 +589,7 @@ export interface EtcdEndpointFacts {
   secretKeys?: string;
   /** The marker in etcd that records the state of `spec.encryption`. */
   encryption?: EncryptionNote;
-  /** Hash of the member's data. Read only while an etcd alarm reports that members have different data. */
+  /** The hash of the member's data; see `readHashes`. */
   hash?: Reply<EtcdHash>;
 }
 

@@ -33,6 +33,17 @@ it('a backup is named after its cluster and its uid', () => {
   expect(record()).toMatchObject({ name: onTarget()[0], targets: [{ target, ok: true }] });
 });
 
+it.each([
+  ['the others agree on another hash', 1, [88, 88], 1],
+  ['one other member differs', 1, [77, 88], 0],
+  ['there is only one other member', 1, [88], 0],
+  ['the others have compacted further', 10, [88, 88], 0],
+])('a member makes a backup unless it is outvoted: %s', (_name, compacted, others, status) => {
+  const entry = (hash: number, at: number) => ({ HashKV: { header: { revision: 9 }, hash, compact_revision: at } });
+  put('hashes', JSON.stringify([entry(77, 1), ...others.map((hash) => entry(hash, compacted))]));
+  expect([backUp().status, onTarget().length]).toEqual([status, 1 - status]);
+});
+
 it('a machine without targets keeps its backup, and records it', () => {
   configure({ targets: [] });
   expect(backUp().status).toBe(0);

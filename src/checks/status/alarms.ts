@@ -1,7 +1,7 @@
 import { alarmsIn } from '../../facts/etcd-alarms.ts';
 import type { View } from '../../facts/types.ts';
 import type { HostId } from '../../model/ids.ts';
-import { corruptMembers } from '../../state/etcd/corrupt-members.ts';
+import { corruptMembers, hasCorruptAlarm, undecidedData } from '../../state/etcd/corrupt-members.ts';
 import { type Answered, alarmFindings } from '../common/etcd.ts';
 import { joinWords } from '../text.ts';
 import type { StatusCheck } from './types.ts';
@@ -24,10 +24,12 @@ export function alarmsOf(view: View, host: HostId): string[] {
   return [...new Set(types.map((a) => a.type))].sort();
 }
 
-export const alarms: StatusCheck = ({ view }) =>
-  alarmFindings(statuses(view)).map((one) =>
+export const alarms: StatusCheck = ({ view }) => [
+  ...(hasCorruptAlarm(view) ? [] : undecidedData(view)),
+  ...alarmFindings(statuses(view)).map((one) =>
     one.code === 'status.alarm-corrupt' ? { ...one, message: `${one.message}${whose(view)}` } : one,
-  );
+  ),
+];
 
 /** Returns the part of the message that names the members with corrupt data. They may differ from the member that the alarm names. */
 function whose(view: View): string {

@@ -64,6 +64,12 @@ describe('a backup', () => {
     expect((await readdir(folder)).toSorted()).toEqual(['identity.txt', 'lab.backup']);
   });
 
+  it('does not come from a member whose data differs from that of the others', async () => {
+    const { member } = await backUp();
+    const spoil = (sim: SimCluster) => sim.etcd.corruption.spoil(sim.etcd.data(hostId(member))?.memberId ?? '', false);
+    expect((await backUp(undefined, true, spoil)).member).not.toBe(member);
+  });
+
   it('has cluster.yaml and the files that it names, which can be taken out on another computer', async () => {
     await mkdir(join(folder, 'site/patches'), { recursive: true });
     await writeFile(join(folder, 'site/patches/kubeletconfiguration0+merge.yaml'), 'maxPods: 50\n');

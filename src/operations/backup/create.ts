@@ -13,6 +13,7 @@ import { cannotWrite } from '../../model/file-error.ts';
 import { type HostId, hostId } from '../../model/ids.ts';
 import type { EtcdSnapshot } from '../../ports/etcd-admin.ts';
 import type { ClusterIdentity } from '../../ports/vault.ts';
+import { undecidedData } from '../../state/etcd/corrupt-members.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { backupKeysOf } from '../../state/keys/backup-keys.ts';
 import { carriedFiles } from '../../steps/backup/carried-files.ts';
@@ -93,6 +94,8 @@ export async function createBackup(
     request.note?.(
       `Warning: ${endpoint.host} has the data of etcd cluster ${status.clusterId}, and the vault has ${identity.etcd.clusterId}.`,
     );
+  for (const { message } of undecidedData(view))
+    request.note?.(`Warning: ${message}. This is the data of ${endpoint.host}.`);
   const { configuration, onProgress } = request;
   const files = await filesFor(context, request.note);
   const parts = { note, snapshot, recipients, configuration, onProgress, ...files };

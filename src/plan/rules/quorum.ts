@@ -2,6 +2,7 @@ import type { View } from '../../facts/types.ts';
 import { addMember, advise, runAgain } from '../../model/advice.ts';
 import { refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { undecidedData } from '../../state/etcd/corrupt-members.ts';
 import { isCutOff } from '../../state/etcd/cut-off-member.ts';
 import { cannotVote } from '../../state/etcd/moved-member.ts';
 import { voters } from '../../state/etcd/new-member.ts';
@@ -30,6 +31,9 @@ export const quorum: SafetyRule = (step, view) => {
   // A single-member etcd has no quorum to keep. The person who approves the plan accepts that etcd is unavailable for a moment.
   if (voters(view).length === 1) return [];
   const { stay, need, healthy } = quorumMargin(view, step.on);
+  // A member compares its data with the others' when it starts, and exits if they differ.
+  const undecided = healthy && !etcdGoesOn(step, view) ? undecidedData(view) : [];
+  if (undecided.length > 0) return undecided;
   if (stay >= need || renewsWithoutMinority(step, view)) return [];
   // In a two-member etcd, the other member alone is never a quorum. A step is still allowed if it keeps etcd running. Otherwise the members could never get new
   // certificates, and would fail when the present ones expire.

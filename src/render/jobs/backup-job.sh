@@ -129,9 +129,18 @@ prove() {
     if [ "$(number hash "$hash_of_member")" != "$(number hash "$hash_of_restored")" ]; then
       fail 'a restored snapshot differs from etcd: this member has other data than it gives, or its disk is bad'
     fi
+    ! is_outvoted || fail 'the data of this member differs from that of the others'
     return
   done
   fail "etcd was compacted during each of $attempt snapshots"
+}
+
+# Whether most members agree on another hash than this member's. A member applies no write while it hashes, so the others are spared a large database.
+is_outvoted() {
+  [ "$(number dbSizeInUse "$status")" -le 2147483648 ] || return 1
+  etcdctl endpoint hashkv --cluster --rev "$revision" -w json 2>/dev/null | tr '{' '\n' |
+    grep "\"compact_revision\":$(number compact_revision "$hash_of_member")[,}]" | grep -o '"hash":[0-9]*' | sort | uniq -c |
+    awk -v own="\"hash\":$(number hash "$hash_of_member")" '{ all += $1 } $2 != own && $1 > most { most = $1 } END { exit !(most > 1 && most * 2 > all) }'
 }
 
 # Sets $etcdutl. The images that Kubernetes built itself lack it. The etcdctl of 3.5 has the same commands, and 3.6 needs a further image.

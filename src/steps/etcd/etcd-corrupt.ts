@@ -1,7 +1,6 @@
 import { clientEndpoint } from '../../facts/etcd.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import { finding } from '../../model/finding.ts';
-import { corruptMembers, isCorrupt } from '../../state/etcd/corrupt-members.ts';
+import { corruptMembers, hasCorruptAlarm, isCorrupt, undecidedData } from '../../state/etcd/corrupt-members.ts';
 import { memberHealth } from '../../state/etcd/member-health.ts';
 import { verdictFor } from '../lib/compare.ts';
 import { defineStep } from '../lib/types.ts';
@@ -10,8 +9,8 @@ import { resignLeadership } from './leadership.ts';
 import { replyOrThrow } from './member-reply.ts';
 
 /**
- * Clears etcd's CORRUPT alarm, which reports that members have different data. The step removes the members whose data differs from the majority's, and a later
- * step adds them again. It clears the alarm as soon as the remaining members have the same data, because etcd rejects writes while the alarm is active.
+ * Removes the members whose data differs from the majority's. A later step adds them again. The step clears etcd's CORRUPT alarm as soon as the
+ * remaining members have the same data, because etcd rejects writes while the alarm is active.
  */
 export const etcdCorrupt = defineStep({
   kind: 'etcd-corrupt',
@@ -20,20 +19,17 @@ export const etcdCorrupt = defineStep({
   attempts: 2,
   settleMs: 10_000,
   stops: () => [],
-  title: () => 'remove corrupt members from etcd, and disarm its alarm',
+  title: () => 'remove corrupt members from etcd',
   reads: () => ['etcd'],
   judge: (_params, view) => {
     if (!isCorrupt(view)) return { is: 'satisfied' };
-    const corrupt = corruptMembers(view);
-    if (corrupt === null) {
-      const message = 'members of etcd have different data, and keelson cannot tell which data is right';
-      return { is: 'blocked', finding: finding('etcd.corrupt', 'error', message) };
-    }
+    const [undecided] = undecidedData(view);
+    if (undecided !== undefined) return { is: 'blocked', finding: undecided };
     return verdictFor([
-      ...corrupt.map((host) => ({
+      ...(corruptMembers(view) ?? []).map((host) => ({
         summary: `remove the member of ${host}, whose data differs from that of the others`,
       })),
-      { summary: 'disarm the alarm CORRUPT' },
+      ...(hasCorruptAlarm(view) ? [{ summary: 'disarm the alarm CORRUPT' }] : []),
     ]);
   },
   apply: async (_params, ctx, view) => {

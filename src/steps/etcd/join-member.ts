@@ -14,6 +14,7 @@ import { clearData, endStaticPod } from '../../ports/commands/reset/reset.ts';
 import type { EtcdEndpoint, EtcdMember, Reply } from '../../ports/etcd-admin.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { manifestCommand } from '../../render/manifest.ts';
+import { undecidedData } from '../../state/etcd/corrupt-members.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { countsInVain, lossOf } from '../../state/etcd/lost-member.ts';
 import { hasManifest, memberHealth } from '../../state/etcd/member-health.ts';
@@ -44,8 +45,9 @@ export async function joinMember(ctx: StepContext, view: View, on: HostId): Prom
   const { desired } = view;
   const self = memberOf(view, on);
   // The disk may have been unmounted since the plan was made.
-  const [missing] = notMounted(view, on);
-  if (missing !== undefined) throw new KeelsonError(missing.code, missing.message, { host: on, ...adviceOf(missing) });
+  // A new member copies the leader's data, which would then outvote other data that may be right.
+  const [harm] = [...notMounted(view, on), ...undecidedData(view)];
+  if (harm !== undefined) throw new KeelsonError(harm.code, harm.message, { host: on, ...adviceOf(harm) });
   // The join needs another healthy member to send its requests to. Members that a later step removes are considered too, because one of them may be the only
   // healthy one.
   const leaving = desired.leaving.flatMap(({ member, replaced }) => (member === null || replaced ? [] : [member]));

@@ -77,7 +77,8 @@ export function simEtcdAdmin(own: InProcess, borrowed?: { ca: string; cert: stri
     const onIssue = (): void => {
       if (WRITES.test(what)) sim.watch.wroteElsewhere(own.run, `etcd on ${host} received ${what}`);
     };
-    const reply = await gate.call({ what: `etcd ${what}`, host, effect, onLost: lost, onIssue });
+    const isUnnumbered = what === 'hash';
+    const reply = await gate.call({ what: `etcd ${what}`, host, effect, onLost: lost, onIssue, isUnnumbered });
     if (reply.is === 'failed' && reply.reason === 'timeout') await gate.sleep(DEADLINE_MS);
     return reply;
   }
@@ -229,14 +230,12 @@ export function simEtcdAdmin(own: InProcess, borrowed?: { ca: string; cert: stri
 
         return okay(wasThere !== '');
       }),
-    hashKv: (e) =>
-      ask('hash', e, (data) =>
-        okay({
-          hash: etcd.corruption.hash(data.memberId, data.log.length),
-          hashRevision: revisionOf(data),
-          compactRevision: '0',
-        }),
-      ),
+    hashKv: (e, revision) =>
+      ask('hash', e, (data) => {
+        const hashRevision = revision === '0' ? revisionOf(data) : revision;
+        const hash = etcd.corruption.hash(data.memberId, Number(hashRevision));
+        return okay({ hash, hashRevision, compactRevision: '0' });
+      }),
     moveLeader: (e, memberId) =>
       quorate('move leader', e, () =>
         etcd.raft.moveLeader(e.host, memberId) ? okay(true) : failed('other', 'etcdserver: not leader'),

@@ -24,10 +24,10 @@ export class SimCorruption {
     return this.#unreadable.get(memberId) !== 'database';
   }
 
-  /** Makes a member's data differ from that of the others, and raises the CORRUPT alarm. etcd refuses writes while the alarm is active. */
-  spoil(memberId: string): void {
+  /** Makes a member's data differ from that of the others. etcd raises the CORRUPT alarm if it notices that, and then refuses writes. */
+  spoil(memberId: string, isNoticed = true): void {
     this.#members.add(memberId);
-    this.alarm = true;
+    this.alarm = isNoticed;
   }
 
   /** Returns the hash of a member's data. Healthy members all get the same value, derived from `right`; each corrupt member gets a different one. */

@@ -3,6 +3,8 @@ import type { Ports } from '../../../src/engine/types.ts';
 import type { HostId } from '../../../src/model/ids.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import { makePlan } from '../../../src/operations/run/run.ts';
+import { readStatus } from '../../../src/operations/status/status.ts';
+import type { EtcdAdmin } from '../../../src/ports/etcd-admin.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import { apply, describeApplied } from '../sim/apply.ts';
 import { runningCluster } from '../sim/founded.ts';
@@ -19,8 +21,8 @@ async function steps(sim: SimCluster, shape: Shape): Promise<string[]> {
 }
 
 const members = (sim: SimCluster): HostId[] => [...sim.machines.keys()].filter((id) => !id.startsWith('worker'));
-const spoil = (sim: SimCluster, host: HostId | undefined): void =>
-  sim.etcd.corruption.spoil(host === undefined ? '' : (sim.etcd.data(host)?.memberId ?? ''));
+const spoil = (sim: SimCluster, host: HostId | undefined, isNoticed = true): void =>
+  sim.etcd.corruption.spoil(host === undefined ? '' : (sim.etcd.data(host)?.memberId ?? ''), isNoticed);
 
 describe.each(['3', 'stacked-3+1'])('an etcd whose members hold different data (%s)', (text) => {
   const shape = shapeOf(text, 'preinstalled');
@@ -61,12 +63,12 @@ describe.each(['3', 'stacked-3+1'])('an etcd whose members hold different data (
     expect(await steps(sim, shape)).toContain(`etcd-member-replace ${wrong}`);
     const process = sim.process();
     const { ports } = process;
-    // The fault ends when keelson has compared the others, and before it tries the member again.
-    const hashKv: Ports['etcd']['hashKv'] = (...call) => {
-      sim.etcd.corruption.heal();
-      return ports.etcd.hashKv(...call);
+    // The fault ends when the step compares the others, and before it tries the member again.
+    const get: Ports['etcd']['get'] = (...call) => {
+      if (call[1] === 'keelson/probe') sim.etcd.corruption.heal();
+      return ports.etcd.get(...call);
     };
-    const healing = { ...process, ports: { ...ports, etcd: { ...ports.etcd, hashKv } } };
+    const healing = { ...process, ports: { ...ports, etcd: { ...ports.etcd, get } } };
     expect(describeApplied(await sim.clock.drive(apply(healing, shape)))).toBe('done');
     expect(sim.etcd.data(wrong)?.memberId).toBe(before);
     sim.etcd.corruption.damage(before);
@@ -75,6 +77,80 @@ describe.each(['3', 'stacked-3+1'])('an etcd whose members hold different data (
     expect(sim.etcd.data(wrong)?.memberId).not.toBe(before);
     expect(sim.etcd.serving()).toHaveLength(3);
     expect(await steps(sim, shape)).toEqual([]);
+  });
+});
+
+describe('different data that etcd has not noticed', () => {
+  const shape = shapeOf('3', 'preinstalled');
+  const ODD = hostId('etcd-1');
+
+  async function spoilt(of = shape, hosts = [ODD]): Promise<SimCluster> {
+    const sim = await runningCluster(of, 1);
+    for (const host of hosts) spoil(sim, host, false);
+    return sim;
+  }
+
+  function statusOf(sim: SimCluster, change = (_etcd: EtcdAdmin): Partial<EtcdAdmin> => ({}), of = shape) {
+    const { ports } = sim.process();
+    const etcd = { ...ports.etcd, ...change(ports.etcd) };
+    return sim.clock.drive(readStatus({ subject: subjectOf(of), ports: { ...ports, etcd } }, signal));
+  }
+
+  async function rebootRefusals(sim: SimCluster, host: string): Promise<string[]> {
+    const intent = { kind: 'reboot', which: 'named', hosts: [hostId(host)] } as const;
+    const { result } = await sim.clock.drive(makePlan(subjectOf(shape), sim.process().ports, intent, signal, policy));
+    return result.ok ? [] : result.refusals.map(({ code }) => code);
+  }
+
+  it('is named by status, stops the restart of a sound member, and is repaired by apply', async () => {
+    const sim = await spoilt();
+    const { healthy, findings } = await statusOf(sim);
+    expect([healthy, findings[0]]).toMatchObject([
+      false,
+      { host: ODD, message: expect.stringContaining('differs'), action: expect.stringMatching(/^Run keelson apply/) },
+    ]);
+    expect(await rebootRefusals(sim, 'etcd-0')).toContain('safety.quorum');
+    expect(describeApplied(await sim.clock.drive(apply(sim.process(), shape)))).toBe('done');
+    expect((await statusOf(sim)).healthy).toBe(true);
+  });
+
+  it('names nobody without a majority, and stops restarts but no other plan', async () => {
+    const sim = await spoilt(shape, [ODD, hostId('etcd-2')]);
+    expect(await statusOf(sim)).toMatchObject({ healthy: false, findings: [{ code: 'etcd.corrupt' }] });
+    expect(await rebootRefusals(sim, 'etcd-0')).toEqual(['etcd.corrupt']);
+    expect(await steps(sim, shape)).toEqual([]);
+  });
+
+  it('names neither of two members', async () => {
+    const two = shapeOf('2', 'preinstalled');
+    const sim = await spoilt(two);
+    const errors = (await statusOf(sim, undefined, two)).findings.filter(({ severity }) => severity === 'error');
+    expect(errors.map(({ code, host }) => [code, host])).toEqual([['etcd.corrupt', undefined]]);
+  });
+
+  const reporting =
+    (more: object) =>
+    (etcd: EtcdAdmin): Partial<EtcdAdmin> => ({
+      status: async (at, until) => {
+        const reply = await etcd.status(at, until);
+        return reply.is === 'ok' && at.host === ODD ? { ...reply, value: { ...reply.value, ...more } } : reply;
+      },
+    });
+  const compacted = (etcd: EtcdAdmin): Partial<EtcdAdmin> => ({
+    hashKv: async (at, ...rest) => {
+      const reply = await etcd.hashKv(at, ...rest);
+      return reply.is === 'ok' && at.host === ODD
+        ? { ...reply, value: { ...reply.value, compactRevision: '2' } }
+        : reply;
+    },
+  });
+
+  it.each([
+    ['has compacted further', compacted],
+    ['has another version', reporting({ version: '3.6.9' })],
+    ['would stall for long', reporting({ dbSizeInUseBytes: 2 ** 33 })],
+  ])('is not assumed of a member that %s', async (_name, change) => {
+    expect((await statusOf(await spoilt(), change)).healthy).toBe(true);
   });
 });
 

@@ -1,6 +1,6 @@
 import type { View } from '../../../../facts/types.ts';
 import { type HostId, OPERATOR } from '../../../../model/ids.ts';
-import { isCorrupt } from '../../../../state/etcd/corrupt-members.ts';
+import { hasCorruptAlarm, isCorrupt } from '../../../../state/etcd/corrupt-members.ts';
 import { isFull, wastedSpace } from '../../../../state/etcd/etcd-space.ts';
 import { leaderOf } from '../../../../state/etcd/quorum.ts';
 import { etcdCorrupt } from '../../../../steps/etcd/etcd-corrupt.ts';
@@ -13,7 +13,8 @@ import type { AddStep, StepKeys } from '../../../candidate.ts';
  */
 export function clearEtcdAlarms(view: View, after: StepKeys, add: AddStep): StepKeys {
   const why = 'etcd currently refuses writes';
-  const whole = isCorrupt(view) ? [add(etcdCorrupt, OPERATOR, after, why)] : after;
+  const whyCorrupt = hasCorruptAlarm(view) ? why : 'clients get different data from different members';
+  const whole = isCorrupt(view) ? [add(etcdCorrupt, OPERATOR, after, whyCorrupt)] : after;
   return isFull(view) ? [add(etcdSpace, OPERATOR, whole, why)] : whole;
 }
 
