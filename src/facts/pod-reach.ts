@@ -14,6 +14,8 @@ import { dnsProblem, podReach } from '../ports/commands/node/service-reach.ts';
 import type { ReadHost } from '../ports/host.ts';
 import type { KubeApi, KubeCall } from '../ports/kube-api.ts';
 import { listAll } from '../ports/kube-list.ts';
+import { DNS } from './kube-dns.ts';
+import { type Forwarder, forwardersOf, forwardsToNode } from './outside-dns.ts';
 import { keyValues } from './probe.ts';
 import type { FilesFact, KubeNodeFact, View } from './types.ts';
 
@@ -25,6 +27,8 @@ export interface PodReach {
   dns: { address: string; problem: string | null } | null;
   /** For each other node that was tested, whether its CoreDNS pod has answered. The key is the node's name. */
   peers: ReadonlyMap<string, boolean>;
+  /** The DNS servers that resolve no outside name. Absent unless the node's own name servers were asked, and have answered. */
+  notForwarding?: readonly Forwarder[];
   /** The CNI plug-ins and containerd's shim, if the machine lacks them. No pod starts without them. */
   missingPlugins?: readonly string[];
   /** The MTU of the pod network on this node; absent if no other node was tested. */
@@ -78,12 +82,26 @@ export async function gatherPodReach(
     ]);
     return reach === null ? [] : [[node.host, { ...reach, ...(kubeletProblem === null ? {} : { kubeletProblem }) }]];
   });
-  const found = (await Promise.all(tested)).flat();
-  if (!found.some(([, { dns, peers }]) => dns?.problem || [...peers.values()].includes(false))) return new Map(found);
+  const found = await withoutMeant((await Promise.all(tested)).flat(), kube, call);
+  const fails = ({ dns, peers, notForwarding }: PodReach) =>
+    dns?.problem || [...peers.values()].includes(false) || notForwarding?.length;
+  if (!found.some(([, reach]) => fails(reach))) return new Map(found);
   const kind = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy' };
   const policies = await kube.list(call, kind, { namespace: 'kube-system', limit: 1 }).catch(untested);
   const isFiltered = policies?.is === 'ok' && policies.objects.length > 0;
   return new Map(found.map(([host, reach]) => [host, isFiltered ? { ...reach, mayBeFiltered: true } : reach]));
+}
+
+/** Leaves out that CoreDNS resolves no outside name, unless its Corefile asks it to use the nodes' name servers. */
+async function withoutMeant(found: [HostId, PodReach][], kube: KubeApi, call: KubeCall): Promise<[HostId, PodReach][]> {
+  const isCoreDns = ({ workload }: Forwarder): boolean => workload === 'deployment/coredns';
+  if (!found.some(([, { notForwarding }]) => notForwarding?.some(isCoreDns))) return found;
+  const got = await kube.get(call, { ...DNS, apiVersion: 'v1', kind: 'ConfigMap' }).catch(untested);
+  if (got?.is === 'ok' && forwardsToNode(Object(got.object?.data).Corefile ?? '')) return found;
+  return found.map(([host, reach]) => [
+    host,
+    { ...reach, ...(reach.notForwarding?.some(isCoreDns) && { notForwarding: [] }) },
+  ]);
 }
 
 async function kubeletProblemOf(kube: KubeApi, call: KubeCall, node: string): Promise<string | null> {
@@ -108,19 +126,21 @@ function untested(error: unknown): null {
   throw error;
 }
 
-/** Returns the address of one ready CoreDNS pod for each Ready node that has one. */
-function dnsServersIn(
-  pods: readonly KubeObject[],
-  nodes: ReadonlyMap<string, KubeNodeFact>,
-): ReadonlyMap<string, string> {
-  return new Map(
-    pods.flatMap((pod): [string, string][] => {
-      const { spec: { nodeName = '' } = {}, status: { podIP = '', conditions = [] } = {} } = pod as PodShape;
-      const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
-      const serves = isReady && pod.metadata.deletionTimestamp === undefined && nodes.get(nodeName)?.ready === true;
-      return serves && parseIp(podIP) !== null ? [[nodeName, podIP]] : [];
-    }),
-  );
+interface DnsPod extends Forwarder {
+  hasOwnNameServers: boolean;
+}
+
+/** Returns the ready CoreDNS pods on Ready nodes. */
+function dnsServersIn(pods: readonly KubeObject[], nodes: ReadonlyMap<string, KubeNodeFact>): readonly DnsPod[] {
+  return pods.flatMap((pod): DnsPod[] => {
+    const { spec: { nodeName: node = '', dnsConfig } = {}, status: { podIP = '', conditions = [] } = {} } =
+      pod as PodShape;
+    const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
+    const serves = isReady && pod.metadata.deletionTimestamp === undefined && nodes.get(node)?.ready === true;
+    if (!serves || parseIp(podIP) === null) return [];
+    const hasOwnNameServers = dnsConfig?.nameservers !== undefined;
+    return [{ address: podIP, node, workload: 'deployment/coredns', hasOwnNameServers }];
+  });
 }
 
 /** Returns the path of containerd's shim, if keelson has installed containerd from a bundle. */
@@ -134,26 +154,40 @@ function shimsOf({ software }: View['desired'], files: FilesFact | false): reado
 const settingsOf = memoize((text) => (parse(text) ?? {}) as { clusterDNS?: readonly string[]; resolvConf?: string });
 
 async function testOn(
-  { desired, facts }: View,
+  view: View,
   node: Node,
-  { host, servers, pod }: { host: ReadHost; servers: ReadonlyMap<string, string>; pod: string | undefined },
+  { host, servers, pod }: { host: ReadHost; servers: readonly DnsPod[]; pod: string | undefined },
   signal: AbortSignal,
 ): Promise<PodReach | null> {
+  const { desired, facts } = view;
   const files = facts.hosts.get(node.host)?.files;
   const config = files?.is === 'known' ? files.value.text.get(paths.nodeKubeletConfig) : undefined;
   if (config === undefined) return null;
   const { clusterDNS = [], resolvConf = '' } = settingsOf(config);
   // DNS is not tested from the machine when CoreDNS has no ready pods, because `keelson status` reports that in another finding.
-  const isAsked = servers.size > 0 || pod !== undefined;
+  const isAsked = servers.length > 0 || pod !== undefined;
   const address = clusterDNS.find((one) => isAsked && parseIp(one) !== null);
-  const peers = [...servers].filter(([name]) => name !== node.name).slice(0, PEERS);
+  const others = servers.filter((one) => one.node !== node.name);
+  const peers = [...new Map(others.map((one) => [one.node, one.address]))].slice(0, PEERS);
+  // Each node tests its own CoreDNS pods. A test pod may be the only one, so it also tests those on other nodes.
+  const near = servers.filter(
+    (one) => one.node === node.name || (pod !== undefined && peers.some(([peer]) => peer === one.node)),
+  );
+  const forwarders = forwardersOf(
+    view,
+    node.name,
+    address,
+    near.filter((one) => !one.hasOwnNameServers),
+  );
   const name = `kubernetes.default.svc.${desired.config.spec.network.dnsDomain}`;
   const plugins = [
     ...(desired.podNetwork.isFlannel ? FLANNEL_PLUGINS : []),
     ...shimsOf(desired, files?.is === 'known' && files.value),
   ];
   const needs = { name, dns: address, peers: peers.map(([, ip]) => ip), resolvConf, plugins, pod };
-  const said = keyValues((await runRead(host, podReach(needs), signal)).stdout);
+  const command = podReach({ ...needs, forwarders: forwarders.map((one) => one.address) });
+  const said = keyValues((await runRead(host, command, signal)).stdout);
+  const outside = said.get('outside');
   const fields = (key: string): string[][] => (said.get(key) ?? []).map((line) => line.split('|'));
   const answers = new Map(fields('answer') as [string, string][]);
   const sizes = peers.flatMap(([peer, ip]) => {
@@ -167,6 +201,7 @@ async function testOn(
     missingResolver: said.has('resolver') ? resolvConf : null,
     dns: address === undefined ? null : { address, problem: dnsProblem(answers.get(address) ?? '') },
     peers: new Map(peers.map(([peer, ip]) => [peer, (answers.get(ip) ?? '') !== ''])),
+    ...(outside && { notForwarding: forwarders.filter((one) => outside.includes(one.address)) }),
     missingPlugins: said.get('plugin') ?? [],
     ...(sizes[0] && { mtu: sizes[0].mtu }),
     narrow: new Map(sizes.flatMap(({ peer, mtu, largest }) => (largest < mtu ? [[peer, largest] as const] : []))),

@@ -3,10 +3,11 @@
 /** The number of bytes of a response that {@link answerProblem} needs: the length prefix and the header. */
 export const ANSWER_HEAD = 14;
 
-/** Returns a query for the A records of a name, including the length prefix for TCP. */
+/** Returns a query for the A records of a name, or for the NS records of the root `.`, including the length prefix for TCP. */
 export function dnsQuestion(name: string): Uint8Array {
   const labels = name.split('.').flatMap((label) => [label.length, ...new TextEncoder().encode(label)]);
-  const message = [0x4b, 0x4c, 0x01, 0x00, 0, 1, 0, 0, 0, 0, 0, 0, ...labels, 0, 0, 1, 0, 1];
+  const asked = name === '.' ? [0, 0, 2] : [...labels, 0, 0, 1];
+  const message = [0x4b, 0x4c, 0x01, 0x00, 0, 1, 0, 0, 0, 0, 0, 0, ...asked, 0, 1];
   return Uint8Array.from([message.length >> 8, message.length & 0xff, ...message]);
 }
 

@@ -55,6 +55,7 @@ export interface NodeSelectorTerm {
 export interface PodSpec extends Requester {
   nodeName?: string;
   nodeSelector?: Texts;
+  dnsConfig?: { nameservers?: readonly string[] };
   restartPolicy?: string;
   runtimeClassName?: string;
   containers?: readonly Container[];

@@ -39,6 +39,7 @@ export type BuilderName =
   | 'fsync-latency'
   | 'reach-peers'
   | 'reach-ports'
+  | 'narrow-links'
   | 'exchange-datagrams'
   | 'node-fitness'
   | 'other-containers'

@@ -15,6 +15,7 @@ import { imagesProbe, runtimeProbe, toolsProbe } from '../../src/facts/software.
 import { type HostId, hostId, type RunId } from '../../src/model/ids.ts';
 import type { BuilderName } from '../../src/ports/command.ts';
 import { etcdDamage, etcdManifest, foundMember, missingMounts } from '../../src/ports/commands/etcd/etcd.ts';
+import { narrowLinks } from '../../src/ports/commands/etcd/narrow-links.ts';
 import { putBack } from '../../src/ports/commands/etcd/restore.ts';
 import { listBackupFiles, readBackupPiece } from '../../src/ports/commands/files/backups.ts';
 import {
@@ -478,6 +479,7 @@ export const contractCases = {
     play: async (s) => (await s.run(otherContainers(SOCKET, 'etcd', '/var/lib/containerd', `${D}/absent`))).stdout,
   },
   // Nobody answers at these addresses.
+  'narrow-links': { play: async (s) => (await s.run(narrowLinks(9, ['127.0.0.9']))).stdout.trim() },
   'service-reach': { play: async (s) => (await s.run(serviceReach('127.0.0.9', '127.0.0.9', 'a.b'))).stdout },
   'pod-reach': {
     play: async (s) => (await s.run(podReach({ name: 'a.b', dns: '127.0.0.9', resolvConf: `${D}/absent` }))).stdout,

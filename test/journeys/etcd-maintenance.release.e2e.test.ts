@@ -19,6 +19,11 @@ async function statusOf(cluster: TestCluster): Promise<ClusterYaml> {
   return JSON.parse((await cluster.keelson(['status', '-o', 'json'])).stdout);
 }
 
+async function rolesIn(cluster: TestCluster): Promise<{ leader: string; follower: string }> {
+  const { leader } = (await cluster.document(0, ['status'])).etcd;
+  return { leader, follower: leader === 'etcd-2' ? 'etcd-1' : 'etcd-2' };
+}
+
 const create = () => createUpkeepCluster('etcd-maintenance');
 
 etcdJourney(create, [
@@ -114,6 +119,46 @@ etcdJourney(create, [
       await ofAll(hostsOf(cluster), (machine) => machine.exec(['sh', '-c', lose]));
       await cluster.keelsonEnds(0, ['restore', 'latest', '--yes', '--confirm', 'lab']);
       expect(Object.fromEntries((await gateways[1]?.list('restore/')) ?? [])).toEqual({ 'restore/kept': 'yes' });
+    },
+  },
+  {
+    name: 'status names a member with other data before etcd notices, and apply repairs it',
+    run: async (cluster) => {
+      const gateways = await cluster.gateways();
+      const odd = cluster.machine((await rolesIn(cluster)).follower);
+      await gateways[0]?.put('quiet/key', 'quietly-kept');
+      const db = `${dataDirOf(cluster)}/member/snap/db`;
+      const spoil = `for at in $(grep -abo quietly-kept ${db} | cut -d : -f 1); do printf wrong | dd of=${db} bs=1 seek="$at" conv=notrunc; done`;
+      // A member writes its database some time after it has taken a write.
+      const named = async () => {
+        await odd.exec(['sh', '-ec', spoil]);
+        return (await statusOf(cluster)).findings[0];
+      };
+      await expect.poll(named, PATIENTLY).toMatchObject({
+        host: odd.name,
+        message: expect.stringContaining('differs from that of the others'),
+        action: expect.stringMatching(/^Run keelson apply/),
+      });
+      await cluster.keelsonEnds(0, ['apply', '--yes']);
+      for (const gateway of gateways)
+        expect((await gateway.list('quiet/', true)).get('quiet/key')).toBe('quietly-kept');
+    },
+  },
+  {
+    name: 'status names two members between which large packets are lost',
+    run: async (cluster) => {
+      const { leader, follower } = await rolesIn(cluster);
+      const [near, { address }] = [cluster.machine(follower), cluster.machine(leader)];
+      const rule = `chain in { type filter hook input priority 0; ip saddr ${address} meta length gt 1000 drop; }`;
+      await near.exec(['sh', '-ec', `echo 'table inet narrow {\n${rule}\n}' | nft -f -`]);
+      const [gateway] = await cluster.gateways();
+      await gateway?.put('narrow/large', 'x'.repeat(3_000));
+      const first = async () => (await statusOf(cluster)).findings[0]?.message;
+      await expect
+        .poll(first, PATIENTLY)
+        .toContain(`${follower} is not healthy: large packets are lost between it and ${leader}`);
+      await near.exec(['nft', 'delete', 'table', 'inet', 'narrow']);
+      await becomesHealthy(cluster);
     },
   },
   {

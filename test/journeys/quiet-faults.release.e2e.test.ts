@@ -5,6 +5,7 @@ import { ctl } from './commands.ts';
 import { endsWith } from './dead-ends/advice.ts';
 import { APPLY, type Incident, incident, sh } from './incident.ts';
 import { type Case, journey } from './journey.ts';
+import { becomesHealthy } from './settled.ts';
 
 // The nodes stay Ready with each of these faults, or would until keelson acts.
 
@@ -99,6 +100,38 @@ const incidents: readonly Incident[] = [
   },
 ];
 
+/** Starts a name server that answers each query with NXDOMAIN. */
+const nameServerAt = (address: string): string => `cat >/run/name-server <<'END'
+query=$(mktemp)
+dd bs=512 count=1 of="$query" status=none
+printf '\\201\\203' | dd of="$query" bs=1 seek=2 conv=notrunc status=none
+cat "$query"
+rm "$query"
+END
+systemd-run --unit=name-server socat UDP4-RECVFROM:53,bind=${address},fork 'EXEC:sh /run/name-server'`;
+
+const NODES = ['cp-0', 'worker-0'];
+
+const newNameServer: Incident = {
+  name: 'the machines have a new name server, and CoreDNS still asks the old one',
+  strike: async (cluster) => {
+    const { address } = cluster.machine('cp-0');
+    await sh(cluster, 'cp-0', nameServerAt(address));
+    for (const on of NODES)
+      await sh(cluster, on, `cp /etc/resolv.conf /run/resolv.old; echo nameserver ${address} >/etc/resolv.conf`);
+  },
+  cause: { code: 'node.outside-dns', message: /^pods cannot resolve outside names/ },
+  advice: /kubectl -n kube-system rollout restart deployment\/coredns/,
+  follow: async (cluster, command) => {
+    expect((await cluster.document(3, ['test', 'worker-0'])).nodes).toMatchObject([{ starts: true, dns: false }]);
+    await sh(cluster, 'cp-0', `${command}; kubectl -n kube-system rollout status deployment/coredns --timeout=50s`);
+    await becomesHealthy(cluster);
+    await cluster.keelsonEnds(0, ['test']);
+    for (const on of NODES) await sh(cluster, on, 'cat /run/resolv.old >/etc/resolv.conf');
+    await sh(cluster, 'cp-0', 'systemctl stop name-server');
+  },
+};
+
 const slowDisk: Incident = {
   name: 'etcd’s disk is slow',
   strike: (cluster) => cluster.machine('cp-0').limitWrites(3),
@@ -159,4 +192,12 @@ const thresholds: Case = {
   },
 };
 
-journey(create, [linkedKubelet, ...incidents.map(incident), lastDnsPod, unreadFlag, thresholds, incident(slowDisk)]);
+journey(create, [
+  linkedKubelet,
+  ...incidents.map(incident),
+  incident(newNameServer),
+  lastDnsPod,
+  unreadFlag,
+  thresholds,
+  incident(slowDisk),
+]);

@@ -1,3 +1,4 @@
+import type { NarrowLink } from '../../facts/member-links.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
@@ -19,15 +20,29 @@ export function silentMembers({ members }: Pick<Heard, 'members'>): HostId[] {
   return members.flatMap(({ host, answers }) => (answers ? [] : [host]));
 }
 
-/** Reports a member that is not healthy. `complaint` is what it has logged about its peers. */
-export function memberDown(
-  heard: Heard,
-  host: HostId,
-  { why, action, complaint }: { why: string; action: string | undefined; complaint?: string | undefined },
-): Symptom {
+export const FULL_SIZE =
+  'Let the network between these machines carry packets as large as their interfaces’ MTU: look at tunnels, VPNs and firewalls.';
+
+interface Illness {
+  why: string;
+  action: string | undefined;
+  /** The member's last log line about its peers. */
+  complaint?: string | undefined;
+  narrow?: readonly NarrowLink[] | undefined;
+}
+
+/** Reports a member that is not healthy. */
+export function memberDown(heard: Heard, host: HostId, { why, action, complaint, narrow = [] }: Illness): Symptom {
   const down = (next: string | undefined, message = `member ${host} is not healthy: ${why}`): Finding =>
     finding('status.member-down', 'error', message, { host, action: next });
-  if (!heard.members.some((one) => one.host === host && one.isLeaderless)) return down(action);
+  const quoted = complaint ? `; etcd logs: ${sanitizedLine(complaint)}` : '';
+  const far = new Set(narrow.flatMap((link) => (link.includes(host) ? link.filter((end) => end !== host) : [])));
+  if (far.size > 0) {
+    const message = `member ${host} is not healthy: large packets are lost between it and ${joinWords([...far])} (TCP port ${heard.peerPort})${quoted}`;
+    return { ...down(FULL_SIZE, message), isOwn: true };
+  }
+  if (!heard.members.some((one) => one.host === host && one.isLeaderless))
+    return down(action, `member ${host} is not healthy: ${why}${quoted}`);
   const silent = silentMembers(heard);
   // This member only waits for the others.
   if (!heard.quorum.held && silent.length > 0) return { ...down(heard.withoutQuorum), part: 'sight', on: silent };

@@ -73,6 +73,7 @@ function illMember(input: StatusInput, host: HostId, problems: readonly string[]
     why: joinWords(problems, 3),
     action: insteadOfApply(plan).action,
     complaint,
+    narrow: input.narrowLinks,
   });
 }
 

@@ -3,6 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { RESTART_FLANNEL } from '../../state/network/flannel-address.ts';
+import { FULL_SIZE } from '../common/members.ts';
 import { joinWords, sanitizedLine } from '../text.ts';
 
 /** Finds nodes between which small packets of pods arrive, and large ones do not. Connections then open, and hang at the first large transfer. */
@@ -22,7 +23,7 @@ export function narrowPaths(view: View, reach: ReadonlyMap<HostId, PodReach>): r
       3,
     );
     const message = `large packets from pods on ${from} do not reach ${joinWords(first.to.map(sanitizedLine))}: ${first.largest} bytes arrive, but not the MTU of ${first.mtu}`;
-    const action = `Let the network between these machines carry packets as large as their interfaces’ MTU: look at tunnels, VPNs and firewalls. ${renew}`;
+    const action = `${FULL_SIZE} ${renew}`;
     return finding('node.network', 'error', message, { action, ...(others.length === 0 && { host: first.host }) });
   });
   return lost.length > 0 ? lost : unequalSizes(reach, renew);

@@ -12,6 +12,7 @@ import { RESTART_FLANNEL } from '../../state/network/flannel-address.ts';
 import type { Symptom } from '../causes.ts';
 import { joinWords, sanitizedLine } from '../text.ts';
 import { dnsHosts, ofCluster } from './nodes.ts';
+import { outsideDns } from './outside-dns.ts';
 import { narrowPaths } from './packet-sizes.ts';
 
 type Tested = readonly (readonly [HostId, PodReach])[];
@@ -28,6 +29,7 @@ export const podReach = ofCluster(({ view, reach }) => {
     ...[...narrowPaths(view, reach), ...lostHostPorts(tested)].map((found): Symptom => ({ ...found, isOwn: true })),
     ...unreachedKubelets(view, tested).map((found): Symptom => ({ ...found, part: 'sight' })),
     ...brokenPaths(view, tested),
+    ...outsideDns(view, reach),
     ...silentDns(view, tested).map(
       (found): Symptom => ({ ...found, part: 'dns', on: [...failing, ...dnsHosts(view)] }),
     ),

@@ -1,6 +1,7 @@
 import type { Cause, Component } from '../../diagnosis/component-cause.ts';
 import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
 import type { LiveGrant } from '../../facts/live-grants.ts';
+import type { NarrowLink } from '../../facts/member-links.ts';
 import type { NewPods } from '../../facts/new-pods.ts';
 import type { PodReach } from '../../facts/pod-reach.ts';
 import type { PreflightFacts } from '../../facts/preflight/types.ts';
@@ -213,6 +214,7 @@ export interface StatusInput {
   /** The static pods of each control plane that the API server has reported. */
   staticPods: ReadonlyMap<HostId, StaticPods>;
   logs: ReadonlyMap<HostId, Logged>;
+  narrowLinks?: readonly NarrowLink[] | undefined;
   /** Absent when no API server answers. */
   newPods?: NewPods | undefined;
   /** The results of the network tests on each Ready node. */

@@ -309,6 +309,11 @@ export const componentCodes = {
     action:
       'Run keelson check: it finds the usual causes on the machines. If it finds nothing, check that UDP port 8472 (flannel) is open between the machines, and look at the pods of kube-proxy, CoreDNS and the pod network.',
   },
+  'node.outside-dns': {
+    exit: 1,
+    when: 'The name servers of a node answer, but CoreDNS or node-local-dns there gets no answer from its own. A pod keeps the name servers that its node had when it started.',
+    action: 'Run kubectl -n kube-system rollout restart deployment/coredns.',
+  },
   'node.no-pod': {
     exit: 1,
     when: 'A node is Ready, but new pods do not start on it. Or the scheduler finds no node for them.',

@@ -1,4 +1,5 @@
 import { sortFindings } from '../../checks/finding.ts';
+import { notForwarding, outsideDns } from '../../checks/status/outside-dns.ts';
 import { networkFindings } from '../../checks/status/pod-reach.ts';
 import { joinWords } from '../../checks/text.ts';
 import { patienceOf } from '../../config/patience.ts';
@@ -17,7 +18,7 @@ import { type TestPod, withTestPods } from './pods.ts';
 export interface TestedNode {
   host: HostId;
   starts: boolean | null;
-  /** Whether the DNS server that pods use could resolve `kubernetes.default`. */
+  /** Whether the DNS server that pods use could resolve `kubernetes.default`, and outside names if the node resolves them. */
   dns: boolean | null;
   /** Whether the CoreDNS pods on up to two other nodes have answered, also to packets of the full MTU. */
   otherNodes: boolean | null;
@@ -127,12 +128,16 @@ async function testOn(
   return withTestPods({ view, nodes, call: { on, signal }, withinMs: START_MS * starts }, ports, async (pods) => {
     const reach = await reachFrom(pods, view, limitMs * starts, ports, signal);
     const hosts = nodes.map(({ host }) => host);
-    const findings = [...networkFindings(view, reach), ...[...pods].flatMap((pod) => podFindings(...pod, reach))];
+    const findings = [
+      ...networkFindings(view, reach),
+      ...outsideDns(view, reach),
+      ...[...pods].flatMap((pod) => podFindings(...pod, reach)),
+    ];
     return {
       cluster: view.desired.cluster.name,
       at: ports.clock.now().toISOString(),
       passed: findings.length === 0,
-      nodes: hosts.map((host) => testedNode(host, pods.get(host), reach.get(host))),
+      nodes: hosts.map((host) => testedNode(view, host, pods.get(host), reach)),
       findings: sortFindings(findings, hosts),
     };
   });
@@ -150,9 +155,10 @@ async function reachFrom(
   const open = new Map([...pods].flatMap(([host, pod]) => (pod.is === 'started' ? [[host, pod.uid] as const] : [])));
   const reach = new Map<HostId, PodReach>();
   for (const began = clock.monotonicMs(); ; await clock.sleep(PAUSE_MS, signal)) {
-    for (const [host, found] of await gatherPodReach(view, { hosts, kube }, signal, open)) {
-      reach.set(host, found);
-      const { dns, otherNodes } = testedNode(host, pods.get(host), found);
+    const fresh = await gatherPodReach(view, { hosts, kube }, signal, open);
+    for (const [host, found] of fresh) reach.set(host, found);
+    for (const host of fresh.keys()) {
+      const { dns, otherNodes } = testedNode(view, host, pods.get(host), reach);
       if (dns !== false && otherNodes !== false) open.delete(host);
     }
     const hasError = networkFindings(view, reach).some(({ severity }) => severity === 'error');
@@ -168,12 +174,18 @@ function podFindings(host: HostId, pod: TestPod, reach: ReadonlyMap<HostId, PodR
   return [finding('node.untested', 'warning', `pods on ${host} were not tested: ${why}`, { host })];
 }
 
-function testedNode(host: HostId, pod: TestPod | undefined, reach: PodReach | undefined): TestedNode {
+function testedNode(
+  view: View,
+  host: HostId,
+  pod: TestPod | undefined,
+  all: ReadonlyMap<HostId, PodReach>,
+): TestedNode {
+  const reach = all.get(host);
   const answers = [...(reach?.peers.values() ?? [])];
   return {
     host,
     starts: pod === undefined || pod.is === 'untested' ? null : pod.is === 'started',
-    dns: reach?.dns ? reach.dns.problem === null : null,
+    dns: reach?.dns ? reach.dns.problem === null && notForwarding(view, all, host).length === 0 : null,
     otherNodes: answers.length === 0 ? null : !answers.includes(false) && !reach?.narrow?.size,
   };
 }

@@ -17,6 +17,7 @@ import { gatherServedByMembers, type ServedByMember } from '../../facts/etcd.ts'
 import { gatherIgnoredPolicies } from '../../facts/ignored-policies.ts';
 import { gatherGrants } from '../../facts/live-grants.ts';
 import { gatherLoginErrors } from '../../facts/login-errors.ts';
+import { gatherNarrowLinks } from '../../facts/member-links.ts';
 import { gatherNewPods } from '../../facts/new-pods.ts';
 import { gatherNodeCertificates, type NodeCertificatesFact } from '../../facts/node-certificates.ts';
 import { gatherPodReach, type PodReach } from '../../facts/pod-reach.ts';
@@ -100,6 +101,7 @@ export async function statusOf(
     room: gatherDiskSpace(view, hosts, ports.clock, signal, [...view.desired.members, ...view.desired.nodes]),
     served: gatherServedByMembers(view, ports.etcd, signal),
     logs: gatherLogs(view, hosts, signal),
+    narrowLinks: gatherNarrowLinks(view, hosts, signal),
     newPods: call && gatherNewPods(ports.kube, call, ports.clock.now().getTime()),
     reach: gatherPodReach(view, { hosts, kube: ports.kube }, signal),
     nodeCertificates: gatherNodeCertificates(view, { hosts, kube: ports.kube, clock: ports.clock }, signal),
@@ -162,6 +164,7 @@ export interface StatusExtras extends Partial<Pick<StatusInput, 'grants' | 'igno
   /** The findings about those that could not be read. */
   failed?: readonly Finding[];
   served?: ReadonlyMap<HostId, ServedByMember>;
+  narrowLinks?: StatusInput['narrowLinks'];
   reach?: ReadonlyMap<HostId, PodReach>;
   nodeCertificates?: ReadonlyMap<HostId, NodeCertificatesFact>;
   troubles?: readonly PodTrouble[];

@@ -142,6 +142,8 @@ export class SimKube {
   readonly withoutPodRoutes = new Set<string>();
   /** The size above which the network drops the packets of a node's pods, by node. */
   readonly largestPackets = new Map<string, number>();
+  /** The addresses of the DNS pods whose name servers do not answer. */
+  readonly staleForwarders = new Set<string>();
   /** Whether Services have stopped working on all nodes, as after a kube-proxy has written wrong rules. */
   areServicesBroken = false;
 

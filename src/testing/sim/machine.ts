@@ -126,6 +126,10 @@ export class SimMachine {
   otherContainers: readonly string[] = [];
   /** The destinations, each as `ADDRESS:PORT`, to which a firewall drops the test connections of `check`. */
   dropped: readonly string[] = [];
+  /** Whether the machine's name server answers. */
+  hasNameServer = false;
+  /** The addresses to which the network drops this machine's large packets. */
+  narrowTo: readonly string[] = [];
   /** The MTU of the pod network on this machine. */
   podMtu = 1450;
   /** The pods whose host ports have lost their rules, each as `NAMESPACE|POD|PORTS`. */

@@ -172,7 +172,7 @@ export const nodeHandlers = {
     return ok(!api || kube.areServicesBroken ? '' : `api=ok\n${dns ? `dns=${DNS_ANSWER}\n` : ''}`);
   },
   'pod-reach': (m, c, world) => {
-    const [resolvConf = '', from, , plugins = '', dns = '', ...peers] = args(c);
+    const [resolvConf = '', from, , plugins = '', , forwarders = '', dns = '', ...peers] = args(c);
     const store = world.kube.reach(m, 'any');
     const pods = store?.all('Pod') ?? [];
     const podAt = (ip: string) => pods.find(({ status }) => (status as { podIP?: string } | undefined)?.podIP === ip);
@@ -193,6 +193,10 @@ export const nodeHandlers = {
         ...plugins.split(' ').flatMap((path) => (m.stamps.has(path) && !m.files.has(path) ? [`plugin=${path}`] : [])),
         ...[dns, ...peers].filter(Boolean).map((address) => `answer=${address}|${answers(address) ? DNS_ANSWER : ''}`),
         ...peers.filter(answers).map((address) => `mtu=${address}|${m.podMtu}|${largestTo(address)}`),
+        ...(forwarders !== '' && m.hasNameServer
+          ? ['resolves', ...forwarders.split(' ').filter((one) => world.kube.staleForwarders.has(one))]
+          : []
+        ).map((said) => `outside=${said}`),
         ...(from === '' ? m.lostHostPorts.map((line) => `hostPort=${line}`) : []),
       ]),
     );

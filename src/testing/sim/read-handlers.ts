@@ -266,6 +266,7 @@ export const readHandlers = {
     );
   },
   'fsync-latency': () => ok(text(Array.from({ length: 200 }, () => '0.000400'))),
+  'narrow-links': (m, c) => ok(text(args(c).filter((address) => m.narrowTo.includes(address)))),
   'reach-peers': (m, c, world) => {
     const [own = '', , , , , , ...targets] = args(c);
     return ok(

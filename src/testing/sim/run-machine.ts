@@ -44,7 +44,7 @@ export function runMachine(machine: SimMachine, own: InProcess, world: HandlerWo
 
   const runAll: WriteHost['runAll'] = (commands) =>
     reached(`read ${commands.map((c) => c.builder).join(',')}`, () => commands.map((c) => handle(machine, c, world)), {
-      isUnnumbered: commands[0]?.builder === 'vault-read',
+      isUnnumbered: commands[0]?.builder === 'vault-read' || commands[0]?.builder === 'narrow-links',
     });
 
   const lock = lockHostOver(

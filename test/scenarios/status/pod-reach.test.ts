@@ -107,6 +107,44 @@ it('status and the pod test name the size above which packets between nodes are 
   });
 });
 
+/** Makes a cluster whose CoreDNS pod on worker-0 gets no answer from its name server. */
+async function staleCluster(forward: string, resolving: readonly string[]) {
+  const sim = await clusterWith();
+  for (const host of resolving) machineOf(sim, host).hasNameServer = true;
+  sim.kube.staleForwarders.add('10.244.1.2');
+  const metadata = { namespace: 'kube-system', name: 'coredns' };
+  const data = { Corefile: `.:53 {\n  ${forward}\n}\n` };
+  sim.kube.stores()[0]?.put({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, 'kubectl');
+  return sim;
+}
+
+it('status and the pod test name a CoreDNS pod that resolves no outside name, although its node does', async () => {
+  const sim = await staleCluster('forward . /etc/resolv.conf', ['cp-0', 'worker-0', 'worker-1']);
+  expect((await statusOf(sim)).healthy).toBe(false);
+  expect(await podTestOf(sim, ['worker-1'])).toMatchObject({
+    passed: false,
+    nodes: [{ dns: false }],
+    findings: [
+      {
+        code: 'node.outside-dns',
+        message: expect.stringContaining('CoreDNS on worker-0 gets no answer'),
+        action: expect.stringContaining('kubectl -n kube-system rollout restart deployment/coredns'),
+      },
+    ],
+  });
+  sim.kube.staleForwarders.clear();
+  expect((await statusOf(sim)).healthy).toBe(true);
+});
+
+it.each([
+  ['the site has no name server', 'forward . /etc/resolv.conf', []],
+  ['the node of CoreDNS has none', 'forward . /etc/resolv.conf', ['worker-1']],
+  ['the Corefile forwards elsewhere', 'forward . 10.0.0.53', ['worker-0', 'worker-1']],
+])('outside names need not resolve if %s', async (_name, forward, resolving) => {
+  const sim = await staleCluster(forward, resolving);
+  expect([(await statusOf(sim)).healthy, (await podTestOf(sim)).passed]).toEqual([true, true]);
+});
+
 it('status warns of nodes with different MTUs', async () => {
   const sim = await clusterWith();
   machineOf(sim, 'worker-1').podMtu = 1350;

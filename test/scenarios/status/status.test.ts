@@ -6,6 +6,7 @@ import { readStatus } from '../../../src/operations/status/status.ts';
 import type { EtcdAdmin } from '../../../src/ports/etcd-admin.ts';
 import type { ReadHost } from '../../../src/ports/host.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
+import { machineOf } from '../busy/behind.ts';
 import { apply } from '../sim/apply.ts';
 import { type Drift, type NodeDrift, spoil } from '../sim/drift.ts';
 import { runningCluster } from '../sim/founded.ts';
@@ -75,6 +76,27 @@ function answering(command: string, stdout: string, times: number): (ports: Port
 }
 
 describe('status', () => {
+  it.each([
+    ['cp-0', 'cp-1'],
+    ['cp-1', 'cp-0'],
+  ])('names both members and quotes etcd if large packets from %s to %s are lost', async (from, to) => {
+    const of = shapeOf('stacked-3+1', 'preinstalled');
+    const sim = await runningCluster(of, 1);
+    machineOf(sim, from).narrowTo = [machineOf(sim, to).address];
+    const line = '{"level":"warn","msg":"prober detected unhealthy status","remote-peer-id":"7d4b","error":"EOF"}';
+    const logging = answering('node-words', `runs|etcd\nlog|etcd|0|2026-01-01T00:00:00Z stderr F ${line}\n`, 1);
+    const late = { is: 'failed', reason: 'timeout', message: 'no answer' } as const;
+    const behind = (ports: Ports): Ports => ({
+      ...logging(ports),
+      etcd: { ...ports.etcd, get: async (at, ...rest) => (at.host === 'cp-1' ? late : ports.etcd.get(at, ...rest)) },
+    });
+    expect((await statusOf(sim, behind, of)).findings[0]).toMatchObject({
+      message:
+        'member cp-1 is not healthy: large packets are lost between it and cp-0 (TCP port 2380); etcd logs: prober detected unhealthy status: EOF',
+      action: expect.stringMatching(/^Let the network between these machines carry packets/),
+    });
+  });
+
   it.each(['stacked-1+1', 'stacked-3+1', 'external-3+2+1'] as const)(
     'finds nothing in a %s that is well',
     async (text) => {

@@ -1,14 +1,15 @@
 #!/bin/sh
 # Tests what a pod on this machine needs (see podReach in service-reach.ts for the output).
 # Arguments: the kubelet's resolvConf or nothing, the uid of a pod or nothing, a DNS query as `printf` escapes without a percent sign, the paths of
-# plug-ins in one word, the DNS address of pods or nothing, then the addresses of DNS pods on other nodes.
+# plug-ins in one word, the query for the root, the addresses of forwarders in one word, the DNS address of pods or nothing, then the addresses
+# of DNS pods on other nodes.
 . ./host-ports.sh
 [ -z "$1" ] || [ -e "$1" ] || echo resolver=missing
 for plugin in $4; do
   [ -s "$plugin" ] || echo "plugin=$plugin"
 done
-pod=$2 question=$3 dns=$5
-shift 5
+resolver=${1:-/etc/resolv.conf} pod=$2 question=$3 root=$5 forwarders=$6 dns=$7 seconds=2
+shift 7
 
 # Prints the network namespace of the pod. Its cgroup has the uid with hyphens or with underscores, and may also hold a monitor in the machine's network.
 network_of_pod() {
@@ -21,7 +22,7 @@ network_of_pod() {
 # over_udp ADDRESS DD_OPTION... sends the query as one datagram, which a printf may not do. UDP has no length before a message.
 over_udp() {
   # shellcheck disable=SC2086
-  timeout 2 $inside bash -c 'exec 3<>"/dev/udp/$1/53" && printf "${0:8}" | dd iflag=fullblock "${@:2}" >&3 && head -c 12 <&3 | od -An -v -tx1 | tr -d " \n" | sed "s/^/0000/"' "$question" "$@" 2>/dev/null
+  timeout $seconds $inside bash -c 'exec 3<>"/dev/udp/$1/53" && printf "${0:8}" | dd iflag=fullblock "${@:2}" >&3 && head -c 12 <&3 | od -An -v -tx1 | tr -d " \n" | sed "s/^/0000/"' "$question" "$@" 2>/dev/null
 }
 
 if [ -z "$pod" ]; then
@@ -66,6 +67,34 @@ try_full_size() {
   fi
   echo "mtu=$1|$mtu|$largest"
 }
+
+# code_of ADDRESS SECONDS prints the response code for the root, or nothing: 0 and 3 are answers, and 2 is SERVFAIL.
+code_of() (
+  question=$root seconds=$2
+  over_udp "$1" bs=512 | cut -c 12
+)
+
+# A pod cannot use a name server on the machine's loopback address. A forwarder hands on the refusal of any name server, so none may refuse.
+machine_resolves() {
+  codes=$(awk '$1 == "nameserver" && $2 !~ /^(127\.|::1$)/ { print $2 }' "$resolver" 2>/dev/null | head -n 3 | while read -r server; do
+    inside='' code_of "$server" 1 &
+  done)
+  [ -n "$codes" ] && ! echo "$codes" | grep -qv '[03]'
+}
+
+# CoreDNS waits two seconds for a name server before it asks the next one.
+forwards() {
+  case $(code_of "$1" 3) in '' | 2) return 1 ;; esac
+}
+
+if [ -n "$forwarders" ]; then
+  machine_resolves || exit 0
+  echo outside=resolves
+  for address in $forwarders; do
+    forwards "$address" || forwards "$address" || [ -z "$(over_udp "$address" bs=512)" ] || echo "outside=$address" &
+  done
+  wait
+fi &
 
 for address in $dns "$@"; do
   (

@@ -28,6 +28,8 @@ export interface PodNeeds {
   dns?: string | undefined;
   /** The addresses of DNS pods on other nodes. */
   peers?: readonly string[];
+  /** The addresses of the DNS servers that should pass queries on to the name servers in `resolvConf`. */
+  forwarders?: readonly string[];
   resolvConf?: string;
   /** The paths of the programs that containerd calls to start a pod. */
   plugins?: readonly string[];
@@ -39,6 +41,8 @@ export interface PodNeeds {
  * Asks DNS servers for a name, all at once, and looks for what else pods need. Prints:
  * - `answer=ADDRESS|HEX` for each server, where HEX is as for {@link serviceReach}, or empty
  * - `mtu=ADDRESS|MTU|BYTES` for each peer that answers, where BYTES is the largest packet that has arrived
+ * - `outside=resolves` if there are forwarders, and the machine's name servers answer a query for the root's NS records. `outside=ADDRESS` then follows for
+ *   each forwarder that answers for the name, but fails that query. CoreDNS tests its name servers with the same query.
  * - `resolver=missing` if `resolvConf` does not exist, and `plugin=PATH` for each plug-in that is missing
  * - without `pod`, `hostPort=NAMESPACE|POD|PORTS` for each running pod whose host ports have no rule
  */
@@ -46,12 +50,13 @@ export function podReach({
   name,
   dns = '',
   peers = [],
+  forwarders = [],
   resolvConf = '',
   plugins = [],
   pod = '',
 }: PodNeeds): ReadCommand {
   const text = shellFile(import.meta.url, './pod-reach.sh');
-  const args = [resolvConf, pod, question(name), plugins.join(' '), dns, ...peers];
+  const args = [resolvConf, pod, question(name), plugins.join(' '), question('.'), forwarders.join(' '), dns, ...peers];
   return readCommand('pod-reach', script(text, args), { timeoutMs: 20_000 });
 }
 
