@@ -108,7 +108,7 @@ printf '\\201\\203' | dd of="$query" bs=1 seek=2 conv=notrunc status=none
 cat "$query"
 rm "$query"
 END
-systemd-run --unit=name-server socat UDP4-RECVFROM:53,bind=${address},fork 'EXEC:sh /run/name-server'`;
+systemd-run --unit=name-server socat -t 5 UDP4-RECVFROM:53,bind=${address},fork 'EXEC:sh /run/name-server'`;
 
 const NODES = ['cp-0', 'worker-0'];
 
