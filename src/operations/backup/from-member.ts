@@ -80,7 +80,7 @@ export function noReadableData(view: View): KeelsonError {
     unlisted !== undefined
       ? advise`${putHostBack(unlisted.host)}, then ${runAgain}: that machine still has data.`
       : holders.length > 0
-        ? advise`Keep ${view.desired.config.spec.etcd.dataDir} on ${joinWords(holders)} as it is. If the reason above lies in the machine, such as a full disk or a port in use, the same command reads the data once that is repaired. If the data itself is damaged, ${backup}.`
+        ? advise`Keep ${view.desired.config.spec.etcd.dataDir} on ${joinWords(holders)} as it is. If the reason above lies in the machine, the same command reads the data once that is repaired. If the data itself is damaged, ${backup}.`
         : advise`Only a backup can bring the data back: ${backup}.`;
   return new KeelsonError('backup.member', 'no machine in cluster.yaml has readable etcd data', advice);
 }

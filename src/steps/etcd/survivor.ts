@@ -28,6 +28,9 @@ const POLL_MS = 500;
 const LOOK_MS = 2_000;
 const STARTS_MS = 300_000;
 
+/** These reasons say nothing about the data, so a restore without it could lose writes for nothing. */
+const OF_THE_MACHINE = /of free space|no space left|address already in use|cannot allocate memory|too many open files/i;
+
 type Work = { work: 'begin' | 'end' };
 
 /** The address of the temporary etcd that runs with a copy of the member's data. */
@@ -65,14 +68,22 @@ export const etcdSurvivor = defineStep<Work, Work>({
   },
   apply: async ({ work }, ctx, view, on) => {
     const { dataDir } = view.desired.config.spec.etcd;
-    if (work === 'end') return runOrThrow(ctx, endSurvivor(socketPath(view.desired.criSocket), dataDir, SURVIVOR_COPY));
+    const end = () => runOrThrow(ctx, endSurvivor(socketPath(view.desired.criSocket), dataDir, SURVIVOR_COPY));
+    if (work === 'end') return end();
     const { text } = await makeManifest(ctx, view, on, 'running');
     const image = manifestImage(text);
     if (image === null) throw new KeelsonError('internal', 'kubeadm’s manifest names no image');
-    const withLog = hasLog(view, on) ? await wake(ctx, view, image) : 'it has no WAL';
-    if (withLog === null) return;
-    ctx.note(`etcd does not start on a copy of the data of ${on}: ${withLog}`, 'important');
-    const alone = await wakeDatabase(ctx, view, image, manifestVersion(text) ?? '');
+    let alone: string | null;
+    try {
+      const withLog = hasLog(view, on) ? await wake(ctx, view, image) : 'it has no WAL';
+      if (withLog === null) return;
+      ctx.note(`etcd does not start on a copy of the data of ${on}: ${withLog}`, 'important');
+      alone = await wakeDatabase(ctx, view, image, manifestVersion(text) ?? '');
+    } catch (error) {
+      // The next attempt would count as done if the copy stayed, and the restore would go on without this member's data.
+      if (error instanceof KeelsonError && !error.code.startsWith('host.')) await end();
+      throw error;
+    }
     ctx.note(
       alone === null
         ? `keelson reads the database of ${on} alone: writes that were only in its WAL are lost`
@@ -91,24 +102,31 @@ async function wakeDatabase(ctx: StepContext, view: View, image: string, version
   const tool = restoreToolOf(image, version);
   if (tool.image === image) return wake(ctx, view, image, tool);
   const further = fullName(tool.image);
-  try {
-    await fetchRestoreImage(ctx, view, ctx.host.id, further);
-  } catch (error) {
-    if (error instanceof KeelsonError && error.code === 'backup.restore-image')
-      return `${error.message}. ${error.action}`;
-    throw error;
-  }
+  await fetchRestoreImage(ctx, view, ctx.host.id, further);
   return wake(ctx, view, image, { ...tool, image: further });
 }
 
-/** Starts the temporary etcd, and returns the reason if that fails. Returns null if it leads, or if the machine has no data. */
+/** Starts the temporary etcd, and returns the reason if that fails. Returns null if it leads, or if the machine has no data. Rejects if the machine lacks a resource. */
 async function wake(ctx: StepContext, { desired }: View, image: string, tool?: RestoreTool): Promise<string | null> {
   const { dataDir } = desired.config.spec.etcd;
   const place = { socket: socketPath(desired.criSocket), image, dataDir, pkiDir: paths.etcdPkiDirectory };
   const copy = { copy: SURVIVOR_COPY, port: SURVIVOR_PORT, clusterId: desired.cluster.etcdClusterId ?? '' };
   const { exitCode, stdout, stderr } = await ctx.host.run(wakeSurvivor(place, copy, tool), ctx.signal);
-  if (exitCode !== 0) return exitReason(stderr.split('\n')) || `the command ended with exit code ${exitCode}`;
-  return stdout.trim() === 'none' ? null : startsOrExits(ctx);
+  if (exitCode === 0 && stdout.trim() === 'none') return null;
+  const why =
+    exitCode === 0
+      ? await startsOrExits(ctx)
+      : exitReason(stderr.split('\n')) || `the command ended with exit code ${exitCode}`;
+  if (why === null || !OF_THE_MACHINE.test(why)) return why;
+  const on = ctx.host.id;
+  throw new KeelsonError(
+    'etcd.not-healthy',
+    `a temporary etcd with a copy of the data of ${on} does not start: ${why}`,
+    {
+      host: on,
+      action: `Free that resource on ${on}, whose data may be the newest. Then run the same command again.`,
+    },
+  );
 }
 
 /** Waits until the temporary etcd leads or has exited. Returns null if it leads, and otherwise etcd's own reason. */

@@ -202,6 +202,15 @@ describe('a member that exits', () => {
       expect(said).toContain(`${name} alone either, so the restore does not use its data: discovery failed: ${error}`);
   });
 
+  it.each(['bind: address already in use', 'failed to repair WAL: no space left on device'])(
+    'stops restore --from-member, also the second time, if its log says “%s”',
+    async (error) => {
+      const sim = await damaged(error, 'etcd-0', 'etcd-1');
+      for (const _run of [1, 2])
+        expect(describeApplied((await fromMember(sim)).ended)).toContain(`does not start: discovery failed: ${error}`);
+    },
+  );
+
   it('is read from its database alone if its WAL is unusable, and wins over a whole but older member', async () => {
     const sim = await runningCluster(shape, 1);
     const [old, last, lost] = [hostId('etcd-0'), hostId('etcd-1'), hostId('etcd-2')];
@@ -221,7 +230,7 @@ describe('a member that exits', () => {
   });
 
   it('keeps its data if no member can be read, and the same command reads it after a repair', async () => {
-    const sim = await damaged('bind: address already in use', 'etcd-0', 'etcd-1', 'etcd-2');
+    const sim = await damaged('something new', 'etcd-0', 'etcd-1', 'etcd-2');
     expect(JSON.stringify((await fromMember(sim)).ended)).toContain(
       'Keep /var/lib/etcd on etcd-0, etcd-1 and etcd-2 as it is',
     );
