@@ -15,7 +15,7 @@ export function matchesNode({ nodeSelector, terms }: Demands, name: string, labe
 }
 
 /** Whether the node affinity of the pod's volumes allows this node. Only the scheduler asks that. */
-function reachesVolumes({ volumeTerms = [] }: Demands, name: string, labels: KubeNodeFact['labels']): boolean {
+export function reachesVolumes({ volumeTerms = [] }: Demands, name: string, labels: KubeNodeFact['labels']): boolean {
   return volumeTerms.every((terms) => hasTerm(terms, name, labels));
 }
 

@@ -7,7 +7,14 @@ import type { HostId } from '../../model/ids.ts';
 import { rememberedByIdentity } from '../../model/memoize.ts';
 import type { StepContext } from '../../ports/step-context.ts';
 import { desiredNode, liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
-import { exceeded, losesSysctl, matchesNode, mayRunOn, tolerates } from '../../state/nodes/admission.ts';
+import {
+  exceeded,
+  losesSysctl,
+  matchesNode,
+  mayRunOn,
+  reachesVolumes,
+  tolerates,
+} from '../../state/nodes/admission.ts';
 import { hasNoController, listed, mustLeave, podName } from '../../state/nodes/leaving-pods.ts';
 import { taintText } from '../kubernetes/node/cordon.ts';
 import { wantedLabels, wantedTaints } from '../kubernetes/node/node-settings.ts';
@@ -44,17 +51,17 @@ export function evictingTaints(view: View, on: HostId): KubeNodeFact['taints'] {
   );
 }
 
-/** Returns the pods that the node's new labels and taints displace. A pod survives the loss of a label only until the kubelet next starts. */
+/** Returns the pods that the node's new labels and taints displace. A pod survives the loss of a label only until the kubelet next starts, or until it is replaced. */
 export function displacedBySettings(view: View, on: HostId, pods: readonly RunningPod[]): readonly Displaced[] {
   const fact = pods.length === 0 ? undefined : liveNode(view, on);
   if (fact === undefined) return [];
   const node = desiredNode(view, on);
   const labels = wantedLabels(node, fact);
+  const losing = (fits: typeof matchesNode) =>
+    pods.filter((pod) => fits(pod, node.name, fact.labels) && !fits(pod, node.name, labels));
   return [
-    {
-      why: 'do not match the new labels',
-      pods: pods.filter((pod) => matchesNode(pod, node.name, fact.labels) && !matchesNode(pod, node.name, labels)),
-    },
+    { why: 'do not match the new labels', pods: losing(matchesNode) },
+    { why: 'have a volume that does not match the new labels', pods: losing(reachesVolumes) },
     ...evictingTaints(view, on).map((taint) => ({
       why: `do not tolerate ${taintText(taint)}`,
       pods: pods.filter((pod) => !tolerates(pod, taint)),

@@ -98,12 +98,11 @@ it.each([
   expect(seen).toEqual({ fewestReady: 2, mostCordoned: 0 });
 });
 
-it('a pod whose volume allows only its own node is not evicted for a taint', async () => {
-  const required = {
-    nodeSelectorTerms: [{ matchExpressions: [{ key: HOSTNAME, operator: 'In', values: ['worker-2'] }] }],
-  };
+/** Returns a workload whose volume needs a node with this label. */
+function withVolume(key: string, value: string): readonly KubeObject[] {
+  const required = { nodeSelectorTerms: [{ matchExpressions: [{ key, operator: 'In', values: [value] }] }] };
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
-  const { sim, change } = await inUse(
+  return [
     { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'disk' }, spec: { nodeAffinity: { required } } },
     {
       apiVersion: 'v1',
@@ -112,7 +111,22 @@ it('a pod whose volume allows only its own node is not evicted for a taint', asy
       spec: { volumeName: 'disk' },
     },
     replicaSet('store', 1, { volumes }),
+  ];
+}
+
+it('a node keeps the zone that the volume of one of its pods needs', async () => {
+  const { sim, change } = await inUse();
+  const zone = 'topology.kubernetes.io/zone';
+  expect(await change({ labels: { [zone]: 'room-1' } }, ['worker-2'])).toBe('done');
+  await deploy(sim, ...withVolume(zone, 'room-1'));
+  expect(await change({ labels: { [zone]: 'room-2' } }, ['worker-2'])).toMatch(
+    /^drain\.stranded: .*have a volume that does not match the new labels, and no other node would take them: default\/store-/,
   );
+  expect(storeOf(sim).find(node('worker-2'))?.metadata.labels?.[zone]).toBe('room-1');
+});
+
+it('a pod whose volume allows only its own node is not evicted for a taint', async () => {
+  const { sim, change } = await inUse(...withVolume(HOSTNAME, 'worker-2'));
   expect(await change(TAINT, ['worker-2'])).toMatch(
     /^drain\.stranded: .*no other node would take them: default\/store-/,
   );
