@@ -240,6 +240,26 @@ describe('starting', () => {
     });
   });
 
+  test.each([
+    [
+      'echo "WARNING: Your password has expired." >&2; echo "Password change required but no TTY available." >&2; exit 1',
+      /^the password of ops on .* has expired/,
+      /set a new password/,
+    ],
+    [
+      `echo 'Please login as the user "debian" rather than the user "ops".'; echo; exit 142`,
+      /^cloud-init has disabled the login of ops/,
+      /^Log in as debian: set ssh\.user/,
+    ],
+  ])('a barred account is not blamed on start-up files: %s', async (text, message, action) => {
+    const open = localChannel('sh');
+    await expect(startShell(() => open(text), options, never)).rejects.toMatchObject({
+      code: 'host.shell',
+      message: expect.stringMatching(message),
+      details: { action: expect.stringMatching(action) },
+    });
+  });
+
   test('an ended connection is not blamed on the shell', async () => {
     const open = localChannel('sh');
     await expect(startShell(() => open('exit 255'), { ...options, isLost: () => true }, never)).rejects.toMatchObject({

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { KeelsonError } from '../model/errors.ts';
 import type { HostId } from '../model/ids.ts';
 import { reveal } from '../model/reveal.ts';
+import { word } from '../model/shell-word.ts';
 import { plainText, sanitizedLine } from '../model/text.ts';
 import { createSplitter } from './output-splitter.ts';
 import { createRemoteShell, type RemoteShell, type ShellStreams, type ShellTraffic } from './remote-shell.ts';
@@ -101,7 +102,8 @@ function waitForReady(
     const own = [start.greeting, start.prompt].filter((word) => word !== '');
     const said = own.reduce((text, word) => text.replaceAll(word, ''), `${seen.stdout}\n${seen.stderr}`);
     const output = plainText(said, TAIL);
-    const action = advice ?? SUDO_ADVICE.find(([form]) => form.test(output))?.[1](user);
+    const barred = barredLogin(output, user, host);
+    const action = barred?.action ?? advice ?? SUDO_ADVICE.find(([form]) => form.test(output))?.[1](user);
     // The machine says last why it ends, and its message of the day comes first.
     const words = sanitizedLine(
       lastLine(own.reduce((text, word) => text.replaceAll(word, ''), seen.stderr)) || lastLine(output),
@@ -110,12 +112,18 @@ function waitForReady(
     const details = { host, ...(output === '' ? {} : { output }), ...(action === undefined ? {} : { action }) };
     if (options.isLost()) reject(options.lost());
     else if (become !== undefined && greetings > 0) {
-      reject(new KeelsonError('host.sudo', `${user} on ${host} cannot become root by sudo: ${cause}`, details));
+      reject(
+        new KeelsonError(
+          'host.sudo',
+          barred?.message ?? `${user} on ${host} cannot become root by sudo: ${cause}`,
+          details,
+        ),
+      );
     } else
       reject(
         new KeelsonError(
           'host.shell',
-          `the login shell of ${user} on ${host} does not start a command: ${cause}`,
+          barred?.message ?? `the login shell of ${user} on ${host} does not start a command: ${cause}`,
           details,
         ),
       );
@@ -209,6 +217,23 @@ function waitForReady(
       channel.stdout.off('data', onStdout);
       channel.stderr.off('data', onStderr);
     });
+}
+
+/** Recognises an account that sshd lets in, but that may run no command. The words are those of sshd, sudo and cloud-init. */
+function barredLogin(output: string, user: string, host: HostId): { message: string; action: string } | undefined {
+  if (/Password change required|Account or password is expired/.test(output))
+    return {
+      message: `the password of ${user} on ${host} has expired, which also blocks logins with a key`,
+      action: `Log in to ${host} as ${user} at a terminal, and set a new password. To keep it from expiring again, run chage -M -1 ${word(user)} there as root.`,
+    };
+  const other = /Please login as the user "([\w.-]+)" rather than/.exec(output)?.[1];
+  if (other === undefined) return undefined;
+  // cloud-init writes NONE if the machine has no default user.
+  const name = other === 'NONE' ? 'another user' : other;
+  return {
+    message: `cloud-init has disabled the login of ${user} on ${host}`,
+    action: `Log in as ${name}: set ssh.user to that name in cluster.yaml, with become: sudo.`,
+  };
 }
 
 /** The advice for the refusals of sudo and sudo-rs. */

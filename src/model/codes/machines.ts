@@ -45,7 +45,7 @@ export const machineCodes = {
   },
   'host.shell': {
     exit: 1,
-    when: 'The login shell on a machine does not run commands, for example because a start-up file exits or waits for input, or because the machine is very slow.',
+    when: 'The login shell on a machine does not run commands, for example because a start-up file exits or waits for input, because the user’s password has expired, or because the machine is very slow.',
     action:
       'Run ssh HOST true by hand. If that fails, correct the start-up files of the shell. If it is only slow, raise spec.timeouts.connect; without a cluster.yaml, raise ConnectTimeout in your ssh_config.',
   },
