@@ -401,6 +401,17 @@ describe('executePlan: verification and retries', () => {
     expect(outcome.steps.has('c' as StepId)).toBe(false);
   });
 
+  it('knows the result of a step that never got its turn, because another one has failed', async () => {
+    const { world, run } = begin({ a: { takesTurn: true, waitsMs: 1000 }, b: { on: 'h2', takesTurn: true } });
+    world.fate = (what) => (what === 'a' ? 'fails' : 'ok');
+    const outcome = await run();
+    expect(outcome.steps.get('b' as StepId)).toMatchObject({
+      outcome: 'failed',
+      error: { message: expect.stringContaining('did not start') },
+    });
+    expect(outcome.error?.details.step).toBe('do a on h1');
+  });
+
   it('mends the other machines of a cluster in use after a failure, and disturbs none', async () => {
     const { world, run } = begin({
       a: {},

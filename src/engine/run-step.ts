@@ -7,6 +7,7 @@ import { prepare } from './prepare.ts';
 import { type RunContext, stepContextFor } from './run-context.ts';
 import { settle, settleLimitMs } from './settle.ts';
 import { awaitHosts, noteOf, type StepRun, withStepAndHost } from './step-run.ts';
+import { NO_TURN } from './turns.ts';
 import type { StepEnd } from './types.ts';
 
 const RETRY_PAUSE_MS = 1000;
@@ -145,6 +146,6 @@ async function goneAt<V>(step: StepRun<V>, ctx: RunContext<V>, error: KeelsonErr
  * has failed.
  */
 function giveUp<V>(step: StepRun<V>, error: KeelsonError): StepEnd {
-  const away = error.code === 'step.host-lost' || error.code === 'interrupted';
+  const away = error.code === 'step.host-lost' || (error.code === 'interrupted' && error.cause !== NO_TURN);
   return { outcome: away && step.applies > 0 ? 'unknown' : 'failed', error: withStepAndHost(error, step) };
 }

@@ -9,6 +9,9 @@ export interface Turns {
   ended: (step: StepId, isDone: boolean) => void;
 }
 
+/** The cause of the error of a step that never got its turn. Such a step has left nothing half done. */
+export const NO_TURN = new Error('another step has failed');
+
 export function turns(): Turns {
   const taken = new Map<StepId, Turn>();
   let hasFailed = false;
@@ -44,6 +47,7 @@ export function turns(): Turns {
               'this step did not start, because a step on another node has failed',
               {
                 action: 'Fix the cause of the step that has failed. Then run the same command again.',
+                cause: NO_TURN,
               },
             );
           if (isFree(turn)) return void taken.set(step, turn);

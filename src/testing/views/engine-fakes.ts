@@ -70,6 +70,8 @@ export interface FakeStep {
   writes?: number;
   /** Makes the step sleep for this many milliseconds before it writes. */
   waitsMs?: number;
+  /** Makes the step wait until no other such step works. */
+  takesTurn?: boolean;
 }
 
 interface ThingParams extends FakeStep {
@@ -102,6 +104,7 @@ function thingKind(params: ThingParams): Step {
     },
     apply: async (p, world, _view, on) => {
       if (p.noteText !== undefined) world.note(p.noteText);
+      if (p.takesTurn) await world.takeTurn(async () => ({ atOnce: 1, shares: [] }));
       if (p.waitsMs !== undefined) await world.clock.sleep(p.waitsMs, world.idle);
       if (on === OPERATOR) await world.vault.saveTold(toldOf([p.name]));
       else {
