@@ -33,9 +33,37 @@ export function wrongApiAddress(manifests: readonly KubeManifest[], known: reado
 }
 
 /** Returns Cilium's `k8sServiceHost`; empty if it has none. */
-export function apiAddressIn(manifests: readonly KubeManifest[]): string {
+function apiAddressIn(manifests: readonly KubeManifest[]): string {
   const spec = JSON.stringify(named(manifests, 'DaemonSet', 'cilium')?.object.spec ?? {});
   return /"KUBERNETES_SERVICE_HOST","value":"([^"]*)"/.exec(spec)?.[1] ?? '';
+}
+
+/** A pod network's own setting for the API's address. */
+interface NetworkApiAddress {
+  host: string;
+  /** The setting's name in a message. */
+  setting: string;
+  /** Returns the advice to set it to `endpoint`. */
+  change: (endpoint: string) => string;
+}
+
+/** Returns the addresses at which Cilium and Calico reach the API, instead of its Service. */
+export function networkApiAddresses(manifests: readonly KubeManifest[]): readonly NetworkApiAddress[] {
+  const calico = named(manifests, 'ConfigMap', 'kubernetes-services-endpoint')?.object.data;
+  const all: NetworkApiAddress[] = [
+    {
+      host: apiAddressIn(manifests),
+      setting: 'Cilium’s k8sServiceHost',
+      change: (endpoint) => `Set k8sServiceHost and k8sServicePort to the endpoint ${endpoint} in Cilium’s values.`,
+    },
+    {
+      host: isMap(calico) ? String(calico.KUBERNETES_SERVICE_HOST ?? '') : '',
+      setting: 'Calico’s kubernetesServiceEndpoint',
+      change: (endpoint) =>
+        `Set kubernetesServiceEndpoint to the endpoint ${endpoint} in Calico’s values. In a manifest, that is the ConfigMap kubernetes-services-endpoint.`,
+    },
+  ];
+  return all.filter(({ host }) => host !== '');
 }
 
 /** Returns the place of Cilium's configuration if it leaves Services to a kube-proxy that the manifests do not have; otherwise null. */

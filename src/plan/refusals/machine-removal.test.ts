@@ -6,6 +6,7 @@ import { kubeCluster, kubeNode } from '../../testing/views/nodes.ts';
 import { known, unasked } from '../../testing/views/scene.ts';
 import { stackedConfig } from '../../testing/views/stacked.ts';
 import { planRefusals } from '../refuse.ts';
+import { networkUsesOldEndpoint } from './changes/endpoint-change.ts';
 import { machineRemoval } from './machine-removal.ts';
 
 function told(scene: LeavingScene, change: (view: View) => View = (view) => view): string[] {
@@ -89,6 +90,20 @@ it('keeps the machine through which Cilium reaches the API', () => {
     return { ...view, desired: { ...view.desired, files } };
   };
   expect([told({}, through('10.77.0.29')), told({}, through('10.77.0.100'))]).toEqual([['endpoint.one-machine'], []]);
+});
+
+it('keeps the machine, and the old endpoint, through which Calico reaches the API', () => {
+  const through = (host: string) => (view: View) => {
+    const [metadata, data] = [{ name: 'kubernetes-services-endpoint' }, { KUBERNETES_SERVICE_HOST: host }];
+    const manifests = [{ object: { apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, where: 'calico.yaml:1' }];
+    return { ...view, desired: { ...view.desired, files: { ...view.desired.files, manifests } } };
+  };
+  expect([told({}, through('10.77.0.29')), told({}, through('10.77.0.100'))]).toEqual([['endpoint.one-machine'], []]);
+  const retiring = (host: string) => networkUsesOldEndpoint(through(host)(leavingView({})), ['10.77.0.99:6443']);
+  expect([retiring('10.77.0.99'), retiring('10.77.0.100')]).toMatchObject([
+    [{ code: 'change.endpoint', message: 'Calico’s kubernetesServiceEndpoint is the old endpoint 10.77.0.99' }],
+    [],
+  ]);
 });
 
 it('keeps one of the control planes that have the virtual IP until others have their programs', () => {

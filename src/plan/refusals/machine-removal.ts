@@ -1,5 +1,5 @@
 import { parseEndpoint } from '../../config/fields/address.ts';
-import { apiAddressIn } from '../../config/fields/cni-api-address.ts';
+import { networkApiAddresses } from '../../config/fields/cni-api-address.ts';
 import { chartManifests } from '../../desired/charts.ts';
 import { controlPlaneEndpoint } from '../../desired/kubeadm-cluster.ts';
 import type { Leaving } from '../../desired/types.ts';
@@ -37,7 +37,7 @@ export const machineRemoval: PlanRefusal = (view) => {
     const ill = machine.member === null ? [] : unhealthyVoters(view, machine.host, (on) => repairedFirst(view, on));
     return [
       ...ownsEndpoint(view, machine),
-      ...servesCilium(view, machine),
+      ...servesPodNetwork(view, machine),
       ...loginFails(view, machine),
       ...stillRunning(view, machine),
       ...ill,
@@ -68,18 +68,16 @@ function ownsEndpoint(view: View, { host, address, replaced }: Leaving): Finding
   return [{ ...refusal('endpoint.one-machine', message, host), action }];
 }
 
-/** Refuses to remove the control plane through which Cilium's agents reach the API. */
-function servesCilium(view: View, { host, address, replaced }: Leaving): Finding[] {
+/** Refuses to remove the control plane through which the pod network's agents reach the API. */
+function servesPodNetwork(view: View, { host, address, replaced }: Leaving): Finding[] {
   const { files, releases, config } = view.desired;
-  if (
-    replaced ||
-    isUnreachable(view, host) ||
-    apiAddressIn([...files.manifests, ...chartManifests(releases)]) !== address
-  )
-    return [];
-  const message = `Cilium’s k8sServiceHost is ${host}’s own address: without it no agent would reach the API any more`;
-  const action = `Set k8sServiceHost and k8sServicePort to the endpoint ${controlPlaneEndpoint(config)} in Cilium’s values.`;
-  return [{ ...refusal('endpoint.one-machine', message, host), action }];
+  if (replaced || isUnreachable(view, host)) return [];
+  return networkApiAddresses([...files.manifests, ...chartManifests(releases)])
+    .filter((one) => one.host === address)
+    .map(({ setting, change }) => {
+      const message = `${setting} is ${host}’s own address: without it no agent would reach the API any more`;
+      return { ...refusal('endpoint.one-machine', message, host), action: change(controlPlaneEndpoint(config)) };
+    });
 }
 
 /**

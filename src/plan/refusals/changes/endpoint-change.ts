@@ -1,5 +1,5 @@
 import { parseEndpoint } from '../../../config/fields/address.ts';
-import { apiAddressIn } from '../../../config/fields/cni-api-address.ts';
+import { networkApiAddresses } from '../../../config/fields/cni-api-address.ts';
 import { chartManifests } from '../../../desired/charts.ts';
 import { controlPlaneEndpoint } from '../../../desired/kubeadm-cluster.ts';
 import { bypassesProxy } from '../../../desired/proxy.ts';
@@ -29,7 +29,7 @@ export const endpointChanges: PlanRefusal = (view) => {
   const [change, running, wanted] = [endpointChange(view), runningEndpoint(view), controlPlaneEndpoint(config)];
   if (change === null)
     return running === undefined || running === null || running === wanted
-      ? [...otherFamily(view), ...ciliumUsesOldEndpoint(view)]
+      ? [...otherFamily(view), ...networkUsesOldEndpoint(view)]
       : [
           refusal(
             'change.endpoint',
@@ -46,10 +46,10 @@ export const endpointChanges: PlanRefusal = (view) => {
     ];
   // A restore may bring back an old endpoint at any time, also during a rotation or an upgrade.
   if (change === 'published' || isOnMachines(view))
-    return [...endpointBehindProxy(view), ...ciliumUsesOldEndpoint(view)];
+    return [...endpointBehindProxy(view), ...networkUsesOldEndpoint(view)];
   const other = situationOf(view).goal === 'upgrade' ? 'an upgrade' : (rotation ?? keyRotation) && 'a rotation';
   if (other === undefined)
-    return [takenAddress, otherFamily, lostName, endpointBehindProxy, ciliumUsesOldEndpoint, nodesStay].flatMap(
+    return [takenAddress, otherFamily, lostName, endpointBehindProxy, networkUsesOldEndpoint, nodesStay].flatMap(
       (refuse) => refuse(view),
     );
   const action = `Finish it with the old spec.controlPlane${running ? `, whose endpoint is ${running}` : ''}, and set the endpoint afterwards.`;
@@ -86,15 +86,16 @@ function otherFamily(view: View): readonly Finding[] {
   return [refused(`the virtual IP cannot change from ${old} to ${wanted}`, 'Choose an address of the same IP family.')];
 }
 
-/** Refuses to give up a name or address that cluster.yaml's own Cilium would keep using. */
-export function ciliumUsesOldEndpoint(view: View, places = retiredPlaces(view)): readonly Finding[] {
+/** Refuses to give up a name or address that cluster.yaml's own pod network would keep using. */
+export function networkUsesOldEndpoint(view: View, places = retiredPlaces(view)): readonly Finding[] {
   const { files, releases, config, endpoint, loadBalancer } = view.desired;
   const retired = places.map((place) => parseEndpoint(place)?.host);
   if (retired.length === 0) return [];
-  const host = apiAddressIn([...files.manifests, ...chartManifests(releases)]);
-  if (!retired.includes(host) || [endpoint?.host, loadBalancer?.virtualIp].includes(host)) return [];
-  const action = `Set k8sServiceHost and k8sServicePort to ${controlPlaneEndpoint(config)} in Cilium’s values.`;
-  return [refused(`Cilium’s k8sServiceHost is the old endpoint ${host}`, action)];
+  return networkApiAddresses([...files.manifests, ...chartManifests(releases)])
+    .filter(({ host }) => retired.includes(host) && ![endpoint?.host, loadBalancer?.virtualIp].includes(host))
+    .map(({ host, setting, change }) =>
+      refused(`${setting} is the old endpoint ${host}`, change(controlPlaneEndpoint(config))),
+    );
 }
 
 /** Refuses to give up the old name or address in one go, if that would cut off Nodes that keelson cannot move. */

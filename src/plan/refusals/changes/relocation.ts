@@ -18,7 +18,7 @@ import { isSameAddress } from '../../../state/network/virtual-ip.ts';
 import type { Intent, IntentOf } from '../../types.ts';
 import { lostData } from '../etcd/lost-data.ts';
 import type { PlanRefusal } from '../types.ts';
-import { ciliumUsesOldEndpoint, endpointBehindProxy, takenAddress } from './endpoint-change.ts';
+import { endpointBehindProxy, networkUsesOldEndpoint, takenAddress } from './endpoint-change.ts';
 
 /** A relocation removes the causes of these refusals. The plan after it asks them again. */
 const CURED: readonly ErrorCode[] = ['change.address', 'change.endpoint'];
@@ -96,12 +96,12 @@ function endpointProblems(view: View): readonly Finding[] {
   return [{ ...refusal('change.endpoint', message), action }];
 }
 
-/** Refuses a new endpoint that Cilium or a kubelet would not reach. The next plan checks kube-proxy, because nobody can edit its DaemonSet now. */
+/** Refuses a new endpoint that the pod network or a kubelet would not reach. The next plan checks kube-proxy, because nobody can edit its DaemonSet now. */
 function clientsLeft(view: View): readonly Finding[] {
   const old = adminPlaces(view).filter((place) => movedServer(view, `https://${place}`) !== `https://${place}`);
   if (old.length === 0) return [];
   return [
-    ...ciliumUsesOldEndpoint(view, old),
+    ...networkUsesOldEndpoint(view, old),
     ...(view.desired.endpoint === null ? [] : endpointBehindProxy(view, false)),
   ];
 }
