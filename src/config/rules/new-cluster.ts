@@ -67,3 +67,19 @@ export function newClusterMistakes(config: ClusterConfig): readonly SettingMista
     (rule) => rule(config).map((one): SettingMistake => ({ ...one, refusesPlan: true })),
   );
 }
+
+/** Finds load balancer machines beside local load balancers. Only a cluster that comes from their virtual IP may list them, and for it they are no mistake. */
+export function idleBalancerHosts({ spec }: ClusterConfig): readonly (SettingMistake & { name: string })[] {
+  if (spec.controlPlane?.loadBalancer?.kind !== 'local') return [];
+  return spec.hosts.flatMap(({ name, roles }, index) =>
+    roles.includes('load-balancer')
+      ? {
+          name,
+          code: 'config.load-balancer',
+          path: ['spec', 'hosts', index, 'roles'],
+          message: 'has the role load-balancer, which kind: local does not use',
+          action: 'remove the machine, or give it the role worker',
+        }
+      : [],
+  );
+}

@@ -52,6 +52,26 @@ spec:
   expect(await digestWith('shown')).not.toBe(await digestWith('other'));
 });
 
+it('refuses a load balancer machine in a new cluster with local load balancers, with its line', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'keelson-context-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const text = `apiVersion: keelson.dev/v1alpha1
+kind: Cluster
+metadata: { name: lab }
+spec:
+  kubernetesVersion: v1.36.3
+  software: { source: preinstalled }
+  etcd: { topology: stacked }
+  controlPlane: { loadBalancer: { kind: local } }
+  hosts:
+    - { name: cp-0, address: 10.77.0.10, roles: [control-plane] }
+    - { name: lb-0, address: 10.77.0.11, roles: [load-balancer] }
+`;
+  await expect(openContext({ file: join(folder, 'cluster.yaml'), text })).rejects.toThrow(
+    /cluster\.yaml:11:\d+: spec\.hosts\[1\]\.roles: has the role load-balancer, which kind: local does not use/,
+  );
+});
+
 describe('a version of Kubernetes that keelson does not know', () => {
   const open = async (ahead: number, more: string, options: Partial<OpenOptions> = {}) => {
     const folder = mkdtempSync(join(tmpdir(), 'keelson-context-'));

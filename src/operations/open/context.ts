@@ -6,7 +6,7 @@ import { goDurationSeconds } from '../../config/fields/duration.ts';
 import { type HostsFile, withHostsInline } from '../../config/hosts-file.ts';
 import { hostsFileIn, isEtcdCluster, placedProblems } from '../../config/parse.ts';
 import { patienceOf } from '../../config/patience.ts';
-import { newClusterMistakes } from '../../config/rules/new-cluster.ts';
+import { idleBalancerHosts, newClusterMistakes } from '../../config/rules/new-cluster.ts';
 import { type ClusterConfig, completeSsh } from '../../config/schema.ts';
 import { configInvalid } from '../../config/yaml/problem.ts';
 import { withDefaultsOf } from '../../desired/edition.ts';
@@ -227,7 +227,7 @@ interface HostLogin {
 
 /** Refuses the values that only a running cluster may keep, with their lines, while there is no vault. After that the planner judges them. */
 async function refuseAsNew({ config, text, original, vaultFolder }: Located, file: string): Promise<void> {
-  const mistakes = newClusterMistakes(config);
+  const mistakes = [...newClusterMistakes(config), ...idleBalancerHosts(config)];
   if (mistakes.length === 0) return;
   const { vaultPaths } = await import('../../vault/open.ts');
   if (existsSync(vaultPaths(vaultFolder).cluster)) return;

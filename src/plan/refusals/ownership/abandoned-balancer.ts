@@ -1,7 +1,8 @@
+import { idleBalancerHosts } from '../../../config/rules/new-cluster.ts';
 import { appliedInventory } from '../../../facts/inventory.ts';
 import type { View } from '../../../facts/types.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
-import type { HostId } from '../../../model/ids.ts';
+import { type HostId, hostId } from '../../../model/ids.ts';
 import { joinWords } from '../../../model/text.ts';
 import { recordedHosts } from '../../../ports/vault.ts';
 import { runsBalancer } from '../../../steps/load-balancer/load-balancer-leave.ts';
@@ -25,14 +26,12 @@ export const abandonedBalancer: PlanRefusal = (view) => {
   return [{ ...refusal('load-balancer.unknown-peer', message), action }];
 };
 
-/** Refuses load balancer machines in a new cluster with local load balancers. Only a cluster that comes from their virtual IP may still list them. */
-export const idleBalancers: PlanRefusal = ({ desired: { localBalancer, cluster, machines } }) =>
-  (localBalancer !== null && cluster.phase === 'new' ? machines : [])
-    .filter(({ role }) => role === 'load-balancer')
-    .map(({ id }) => ({
-      ...refusal('change.load-balancer', `${id} has the role load-balancer, which kind: local does not use`, id),
-      action: `Remove ${id} from cluster.yaml, or give it the role worker.`,
-    }));
+/** Refuses load balancer machines in a new cluster with local load balancers, if it has a vault already. Before that, opening cluster.yaml refuses them. */
+export const idleBalancers: PlanRefusal = ({ desired: { cluster, config } }) =>
+  (cluster.phase === 'new' ? idleBalancerHosts(config) : []).map(({ name, message }) => ({
+    ...refusal('change.load-balancer', `${name} ${message}`, hostId(name)),
+    action: `Remove ${name} from cluster.yaml, or give it the role worker.`,
+  }));
 
 function isBalancer({ desired: { loadBalancer } }: View, on: HostId): boolean {
   return loadBalancer?.kind === 'haproxy-keepalived' && loadBalancer.hosts.some(({ host }) => host === on);
