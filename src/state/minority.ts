@@ -16,11 +16,12 @@ import { isUnreachable } from './nodes/leaving-machine.ts';
 import { isInReboot } from './nodes/reboot.ts';
 import { situationOf } from './situation.ts';
 
-/** Returns the control planes, etcd members and load balancers that do not answer, or whose disk for etcd is not mounted. Empty unless the others can be maintained without them: see ADR 25. */
+/** Returns the control planes, etcd members and load balancers that do not answer, or whose disk is read-only or not mounted. Empty unless the others can be maintained without them: see ADR 25. */
 export function downMinority(view: View): readonly HostId[] {
   const { machines, members } = view.desired;
   const core = machines.filter(({ role }) => role !== 'worker');
-  const isDown = (id: HostId): boolean => isUnreachable(view, id) || isUnmounted(view, id);
+  const isDown = (id: HostId): boolean =>
+    isUnreachable(view, id) || isUnmounted(view, id) || factIfKnown(view.facts, id, 'machine')?.readOnly !== undefined;
   const [down, up] = [core.filter(({ id }) => isDown(id)), core.filter(({ id }) => !isDown(id))];
   if (down.length === 0 || down.some(({ id }) => isInReboot(view, id))) return [];
   const voting = members.filter(({ host }) => !isDown(host));

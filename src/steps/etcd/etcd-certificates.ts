@@ -11,7 +11,7 @@ import { awaitsLastRestart, isCutOff } from '../../state/etcd/cut-off-member.ts'
 import { lossOf } from '../../state/etcd/lost-member.ts';
 import { factOf, fileExists } from '../../state/fact.ts';
 import { hostOf, knowsFormerCa, leafProblems, repairsOnly } from '../../state/keys/certificates.ts';
-import { attributeChanges, fileChanges, verdictFor } from '../lib/compare.ts';
+import { attributeChanges, fileChanges, pemChanges, verdictFor, writing } from '../lib/compare.ts';
 import { placeFiles } from '../lib/place-files.ts';
 import { runOrThrow } from '../lib/run-or-throw.ts';
 import { type Change, defineStep } from '../lib/types.ts';
@@ -38,7 +38,7 @@ export const etcdCertificates = defineStep({
     const changes: Change[] = host.certificates.flatMap((spec) => {
       const verb = fileExists(files, spec.certPath) ? 'replace' : 'issue';
       return [
-        ...leafProblems(view, on, spec).map(({ why }) => ({ summary: `${verb} ${spec.certPath}: ${why}` })),
+        ...leafProblems(view, on, spec).map(({ why }) => writing(spec.certPath, `${verb} ${spec.certPath}: ${why}`)),
         ...attributeChanges(files, spec.certPath, CERTIFICATE_MODE),
       ];
     });
@@ -92,13 +92,11 @@ export const etcdCertificates = defineStep({
 
 function caChanges(view: View, files: FilesFact, holdsKey: boolean): Change[] {
   const ca = view.desired.caCertificate;
+  // The diff of a new file would only repeat its content.
   const changes =
-    ca === null
-      ? [{ summary: `create ${etcdCa.certPath} (${CERTIFICATE_MODE})` }]
-      : fileChanges(files, { path: etcdCa.certPath, content: ca, mode: CERTIFICATE_MODE }).map((change) =>
-          // The diff of a new file would only repeat its content.
-          fileExists(files, etcdCa.certPath) ? change : { summary: change.summary },
-        );
+    ca !== null && fileExists(files, etcdCa.certPath)
+      ? fileChanges(files, { path: etcdCa.certPath, content: ca, mode: CERTIFICATE_MODE })
+      : pemChanges(files, etcdCa.certPath, ca, CERTIFICATE_MODE);
   if (!holdsKey && fileExists(files, etcdCa.keyPath))
     changes.push({ summary: `remove ${etcdCa.keyPath}: the CA’s key belongs in the vault alone` });
   if (holdsKey) changes.push(...caKeyChanges(ca, files));

@@ -35,6 +35,17 @@ export function fileChanges(files: FilesFact, spec: FileSpec): Change[] {
   return differences(files, spec).map((change) => ({ ...change, [WRITES]: spec.path }));
 }
 
+/** Does the same without diffs, for a certificate or public key. `content` is null while the vault has yet to get it. */
+export function pemChanges(files: FilesFact, path: string, content: string | null, mode: string): Change[] {
+  if (content === null) return [writing(path, `create ${path} (${mode})`)];
+  return differences(files, { path, content, mode }).map(({ summary }) => writing(path, summary));
+}
+
+/** Returns a change that writes a file, so that its path is checked before the plan runs. */
+export function writing(path: string, summary: string): Change {
+  return { summary, [WRITES]: path };
+}
+
 function differences(files: FilesFact, spec: FileSpec): Change[] {
   const fact = files.at.get(spec.path);
   const text = spec.content instanceof Secret ? undefined : spec.content;

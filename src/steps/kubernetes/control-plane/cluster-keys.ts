@@ -9,7 +9,7 @@ import type { HostId } from '../../../model/ids.ts';
 import { publicKeySha256 } from '../../../model/x509.ts';
 import { factOf } from '../../../state/fact.ts';
 import { keepsOneCa, readersOfChangedKeys, rotationFiles } from '../../../state/keys/key-files.ts';
-import { attributeChanges, fileChanges, verdictFor } from '../../lib/compare.ts';
+import { attributeChanges, fileChanges, pemChanges, verdictFor, writing } from '../../lib/compare.ts';
 import { placeFiles } from '../../lib/place-files.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { companyCaChange, storeChain, takeCa } from './company-ca.ts';
@@ -71,7 +71,9 @@ export const controlPlaneKeys = defineStep({
   judge: (_params, view, on) => {
     const files = factOf(view, on, 'files');
     return verdictFor([
-      ...rotationFiles(view, on).flatMap((file) => fileChanges(files, file).map(({ summary }) => ({ summary }))),
+      ...rotationFiles(view, on).flatMap((file) =>
+        fileChanges(files, file).map(({ summary }) => writing(file.path, summary)),
+      ),
       ...keysOn(view, on).flatMap((pair) => pairChanges(files, pair)),
     ]);
   },
@@ -120,10 +122,9 @@ async function etcdPair(vault: { etcdCa: () => Promise<{ certificate: string; ke
 }
 
 function pairChanges(files: FilesFact, { public: path, key, half }: PlacedKey): Change[] {
-  const shown =
-    half === null ? [{ summary: `create ${path} (${CERTIFICATE_MODE})` }] : publicChanges(files, path, half);
+  const shown = pemChanges(files, path, half, CERTIFICATE_MODE);
   const fact = files.at.get(key);
-  if (fact === undefined || fact.is === 'absent') return [...shown, { summary: `create ${key} (${KEY_MODE})` }];
+  if (fact === undefined || fact.is === 'absent') return [...shown, writing(key, `create ${key} (${KEY_MODE})`)];
   const sha256 = half === null ? null : publicKeySha256(half);
   const other = sha256 === null || files.publicKeys.get(key) !== sha256;
   return [
@@ -131,8 +132,4 @@ function pairChanges(files: FilesFact, { public: path, key, half }: PlacedKey): 
     ...(other ? [{ summary: `change ${key}: it does not belong to ${path}` }] : []),
     ...attributeChanges(files, key, KEY_MODE),
   ];
-}
-
-function publicChanges(files: FilesFact, path: string, half: string): Change[] {
-  return fileChanges(files, { path, content: half, mode: CERTIFICATE_MODE }).map(({ summary }) => ({ summary }));
 }

@@ -12,9 +12,9 @@ import type { HostId } from '../../../model/ids.ts';
 import { desiredNode } from '../../../state/cluster-view.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
 import { leafProblems } from '../../../state/keys/certificates.ts';
-import { attributeChanges, fileChanges, verdictFor } from '../../lib/compare.ts';
+import { attributeChanges, pemChanges, verdictFor, writing } from '../../lib/compare.ts';
 import { placeFiles } from '../../lib/place-files.ts';
-import { type Change, defineStep } from '../../lib/types.ts';
+import { defineStep } from '../../lib/types.ts';
 
 /**
  * Writes the files that an API server needs as a client of an external etcd: the CA certificate, and a client certificate with its key. That key exists only on
@@ -31,9 +31,9 @@ export const etcdClientCertificate = defineStep({
     const spec = specOf(view, on);
     const verb = fileExists(files, spec.certPath) ? 'replace' : 'issue';
     return verdictFor([
-      ...leafProblems(view, on, spec).map(({ why }) => ({ summary: `${verb} ${spec.certPath}: ${why}` })),
+      ...leafProblems(view, on, spec).map(({ why }) => writing(spec.certPath, `${verb} ${spec.certPath}: ${why}`)),
       ...attributeChanges(files, spec.certPath, CERTIFICATE_MODE),
-      ...caChanges(view, on),
+      ...pemChanges(files, etcdCa.certPath, view.desired.caCertificate, CERTIFICATE_MODE),
     ]);
   },
   apply: async (_params, ctx, view, on) => {
@@ -56,11 +56,4 @@ export const etcdClientCertificate = defineStep({
 
 function specOf(view: View, on: HostId): CertificateSpec {
   return etcdClientCertificateOf(desiredNode(view, on));
-}
-
-function caChanges(view: View, on: HostId): Change[] {
-  const { caCertificate } = view.desired;
-  if (caCertificate === null) return [{ summary: `create ${etcdCa.certPath} (${CERTIFICATE_MODE})` }];
-  const file = { path: etcdCa.certPath, content: caCertificate, mode: CERTIFICATE_MODE };
-  return fileChanges(factOf(view, on, 'files'), file).map(({ summary }) => ({ summary }));
 }
