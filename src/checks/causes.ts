@@ -112,6 +112,7 @@ const PART_OF: Readonly<Partial<Record<ErrorCode, Part>>> = {
   'status.api-server': 'api-server',
   'status.no-api-server': 'api',
   'status.load-balancer': 'load-balancer',
+  'endpoint.name': 'load-balancer',
   'status.virtual-ip': 'endpoint',
   'status.endpoint': 'endpoint',
   'status.component': 'standby',

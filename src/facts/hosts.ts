@@ -9,7 +9,7 @@ import { balancerUseProbe } from './balancer-use.ts';
 import { componentsProbe } from './components.ts';
 import { artefactsProbe, etcdDataProbe, filesProbe, recordProbe } from './files.ts';
 import { foundSoftwareProbe } from './found-software.ts';
-import { balancerProbe, endpointProbe, formerPeersProbe } from './load-balancer.ts';
+import { balancerProbe, endpointNameProbe, endpointProbe, formerPeersProbe } from './load-balancer.ts';
 import { machineProbe } from './machine.ts';
 import { etcdProcessProbe, manifestsProbe } from './manifests.ts';
 import { nodeProbe } from './node.ts';
@@ -38,6 +38,7 @@ const probes: { readonly [N in HostFactName]: Probe<HostFacts[N] extends Fact<in
   balancer: balancerProbe,
   balancerUse: balancerUseProbe,
   endpoint: endpointProbe,
+  endpointName: endpointNameProbe,
   formerPeers: formerPeersProbe,
   traits: traitsProbe,
 };

@@ -2,11 +2,12 @@ import { clusterKeyFiles } from '../desired/cluster-keys.ts';
 import { endpointWatchers, holdersOf } from '../desired/load-balancer.ts';
 import type { Desired, Leaving } from '../desired/types.ts';
 import type { HostId } from '../model/ids.ts';
+import { parseIp } from '../model/ip.ts';
 import type { Answer } from '../ports/answer.ts';
-import { loadBalancerState, probeEndpoint } from '../ports/commands/load-balancer/load-balancer.ts';
+import { endpointName, loadBalancerState, probeEndpoint } from '../ports/commands/load-balancer/load-balancer.ts';
 import type { HeardRouter } from './preflight/types.ts';
 import { defineProbe, keyValues, only, UnreadableFact } from './probe.ts';
-import type { BalancerFact, EndpointFact } from './types.ts';
+import type { BalancerFact, EndpointFact, EndpointNameFact } from './types.ts';
 
 /** Reads the addresses of the machines that may hold the virtual IP. */
 export const balancerProbe = defineProbe<BalancerFact | null>({
@@ -42,6 +43,19 @@ export const endpointProbe = defineProbe<EndpointFact | null>({
     return [probeEndpoint(endpoint.host, endpoint.port, CA_FILE)];
   },
   parse: (results) => (results.length === 0 ? null : endpointAnswer(only(results).stdout)),
+});
+
+export const endpointNameProbe = defineProbe<EndpointNameFact | null>({
+  commands: ({ endpoint, nodes }, on) =>
+    endpoint !== null && parseIp(endpoint.host) === null && nodes.some(({ host }) => host === on)
+      ? [endpointName(endpoint.host)]
+      : [],
+  parse: ([answer]) => {
+    if (answer === undefined) return null;
+    const found = keyValues(answer.stdout);
+    const first = (key: string): string | null => found.get(key)?.[0] ?? null;
+    return { address: first('address'), template: first('template'), lostAtBoot: found.has('lostAtBoot') };
+  },
 });
 
 /**

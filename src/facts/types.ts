@@ -335,6 +335,15 @@ export interface LocalhostUser {
   port?: number;
 }
 
+export interface EndpointNameFact {
+  /** The first address of the name; null if it does not resolve. */
+  address: string | null;
+  /** The file from which cloud-init writes /etc/hosts at each boot; null if there is none, or if it has the name. */
+  template: string | null;
+  /** Whether the name resolves only until the next boot. */
+  lostAtBoot: boolean;
+}
+
 export interface HostFacts {
   machine: Fact<MachineFacts>;
   record: Fact<RecordFact>;
@@ -366,6 +375,8 @@ export interface HostFacts {
    * and while the cluster has no CA.
    */
   endpoint: Fact<EndpointFact | null>;
+  /** The node's lookup of the endpoint's name; null on other machines, and if the endpoint is an address. */
+  endpointName: Fact<EndpointNameFact | null>;
   /**
    * The results of connecting from this machine to the control plane endpoint's port on each load balancer machine that is being removed. Empty unless this
    * machine is one of the remaining load balancer machines.

@@ -50,6 +50,7 @@ export type BuilderName =
   | 'balancer-use'
   | 'probe-endpoint'
   | 'resolve-name'
+  | 'endpoint-name'
   | 'probe-old-address'
   | 'heard-routers'
   | 'other-holders'

@@ -37,6 +37,7 @@ import { exchangeComponent, replaceEtcdPod } from '../../src/ports/commands/kube
 import {
   checkLoadBalancer,
   disableServers,
+  endpointName,
   heardRouters,
   listenForRouters,
   loadBalancerState,
@@ -525,6 +526,7 @@ export const contractCases = {
     play: async (s) => (await s.run(probeEndpoint(s.address, 6443, '/etc/kubernetes/pki/ca.crt'))).stdout,
   },
   'resolve-name': { play: async (s) => (await s.run(resolveName(s.address))).stdout.startsWith(`${s.address} `) },
+  'endpoint-name': { play: async (s) => (await s.run(endpointName(s.address))).stdout === `address=${s.address}\n` },
   'listen-for-routers': { play: async (s) => (await s.run(listenForRouters(s.address, 0.2))).stdout },
   'heard-routers': { play: async (s) => (await s.run(heardRouters(s.address, 0.2))).stdout },
   'disable-servers': {

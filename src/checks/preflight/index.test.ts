@@ -72,6 +72,9 @@ const ofPackages: readonly ErrorCode[] = ['software.no-package', 'software.repos
 /** The check that test/scenarios/restore/without-etcdutl.long.test.ts covers. */
 const ofRestores: ErrorCode = 'backup.restore-image';
 
+/** The check that test/scenarios/machines/endpoint-name.test.ts covers. */
+const ofNames: ErrorCode = 'endpoint.name';
+
 interface Case {
   code: ErrorCode;
   /** The condition, for the test's name. */
@@ -677,7 +680,14 @@ describe('each check', () => {
   });
 
   it('has a case, here or among those of nodes', () => {
-    const tested = new Set([...cases.map((c) => c.code), ...ofNodes, ...ofPackages, ofRestores, 'check.unknown']);
+    const tested = new Set([
+      ...cases.map((c) => c.code),
+      ...ofNodes,
+      ...ofPackages,
+      ofRestores,
+      ofNames,
+      'check.unknown',
+    ]);
     expect(checks.map((c) => c.code).filter((code) => !tested.has(code))).toEqual([]);
   });
 });

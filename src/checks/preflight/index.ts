@@ -5,7 +5,7 @@ import { containerdVersion } from './containerd-version.ts';
 import { diskSpace, fileSystem, fsync } from './disk.ts';
 import { kernel } from './kernel.ts';
 import { kubernetesSettings } from './kubernetes-settings.ts';
-import { endpoint, routerId } from './load-balancer.ts';
+import { endpoint, endpointName, routerId } from './load-balancer.ts';
 import { address, foreignEtcd, foreignNode, forwarding, hostKeys, peers, ports } from './network.ts';
 import { memory, networks, processors } from './node.ts';
 import { byHand, curlVersion, installable, signingKey } from './packages.ts';
@@ -85,6 +85,7 @@ export const checks: readonly Check[] = [
   selinux,
   routerId,
   endpoint,
+  endpointName,
   unknown,
 ];
 

@@ -1,6 +1,7 @@
 import { isSilence } from '../../facts/load-balancer.ts';
 import { finding } from '../../model/finding.ts';
 import { endpointFault, mayWake } from '../../state/network/endpoint.ts';
+import { unknownEndpointName } from '../../state/network/endpoint-name.ts';
 import { foreignRouters, foreignRouterText } from '../../state/network/foreign-routers.ts';
 import { type Check, hasJoined, ofEachHost, subjects } from './types.ts';
 
@@ -31,3 +32,10 @@ export const endpoint: Check = {
       return [finding(code, severity, message, { host: subject.id, action })];
     }),
 };
+
+/** Finds a node that does not resolve the endpoint's name, now or after a boot. {@link endpoint} reports that for the machines that test the endpoint. */
+export const endpointName = ofEachHost('endpoint.name', (subject) =>
+  subject.preflight.usersEndpoint?.is === 'unreachable' && !hasJoined(subject)
+    ? []
+    : unknownEndpointName(subject.view, subject.id),
+);

@@ -6,7 +6,7 @@ import { type Finding, finding } from '../../model/finding.ts';
 import { size } from '../../model/text.ts';
 import { minorOf } from '../../model/version.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { nextBoot } from '../../state/nodes/next-boot.ts';
+import { undoneAtBoot } from '../../state/nodes/next-boot.ts';
 import { joinWords, sanitizedLine, span } from '../text.ts';
 import {
   type Check,
@@ -164,7 +164,7 @@ export const afterNextBoot = ofEachKubelet('check.next-boot', (subject) => comes
  * status` reports these settings too.
  */
 function comes(subject: Subject, code: ErrorCode): readonly Finding[] {
-  const found = nextBoot(subject.view, subject.id).filter((one) => one.code === code);
+  const found = undoneAtBoot(subject.view, subject.id).filter((one) => one.code === code);
   return found.map((one) => (isOurs(subject) ? one : { ...one, severity: 'error' }));
 }
 

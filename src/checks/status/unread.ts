@@ -22,6 +22,7 @@ const NAMES: Readonly<Record<HostFactName, string>> = {
   balancer: 'its addresses',
   balancerUse: 'the configuration of its haproxy and keepalived',
   endpoint: 'the connection to the endpoint',
+  endpointName: 'the endpoint’s name',
   formerPeers: 'machines that have left',
   traits: 'its holds',
 };

@@ -71,6 +71,12 @@ export const loadBalancerCodes = {
     action:
       'Check that all machines, including the workers, can resolve the name and reach the address. Then run the same command again.',
   },
+  'endpoint.name': {
+    exit: 3,
+    when: 'A node does not resolve the DNS name in spec.controlPlane.endpoint, so it cannot open a connection to the API.',
+    action:
+      'Put the name into DNS, or into /etc/hosts on the node. If cloud-init manages that file, add the line to its template in /etc/cloud/templates too.',
+  },
   'endpoint.no-api-server': {
     exit: 1,
     when: 'The API server on the first control plane is running, but requests to spec.controlPlane.endpoint do not reach it.',

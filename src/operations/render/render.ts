@@ -325,6 +325,7 @@ function emptyMachine(desired: Desired, on: HostId): View {
     balancer: unknown,
     balancerUse: unknown,
     endpoint: unknown,
+    endpointName: unknown,
     formerPeers: unknown,
     traits: unknown,
   };

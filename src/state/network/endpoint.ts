@@ -4,6 +4,7 @@ import type { EndpointFact, View } from '../../facts/types.ts';
 import { type ErrorCode, errorCodes } from '../../model/codes.ts';
 import type { HostId } from '../../model/ids.ts';
 import { liveCluster } from '../cluster-view.ts';
+import { unknownEndpointName } from './endpoint-name.ts';
 
 /**
  * Whether an endpoint that does not respond may still be correct: some load balancers respond only when an API server is healthy. keelson assumes this if
@@ -41,6 +42,8 @@ export function endpointFault(
   const silent = { 'timed-out': 'endpoint.timeout', unreachable: 'endpoint.unreachable' } as const;
   const code = fact.is === 'timed-out' || fact.is === 'unreachable' ? silent[fact.is] : 'endpoint.no-api-server';
   const message = `${endpointText(view)}, as seen from ${on}: ${endpointWord(fact)}`;
+  const ofName = unknownEndpointName(view, on).find((one) => one.code === 'endpoint.name');
+  if (ofName !== undefined && fact.is === 'unreachable') return { code, message, action: ofName.action };
   const { action } = errorCodes[code];
   const isUsers = view.desired.endpoint?.by === 'user';
   const named = view.desired.config.spec.controlPlane?.loadBalancer !== undefined;

@@ -6,9 +6,15 @@ import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { joinWords, sanitizedLine } from '../../model/text.ts';
 import { hiddenAtBoot } from '../etcd/missing-mount.ts';
+import { unknownEndpointName } from '../network/endpoint-name.ts';
+
+/** Finds all reasons why a machine would not work after its next boot. */
+export function nextBoot(view: View, host: HostId): readonly Finding[] {
+  return [...undoneAtBoot(view, host), ...unknownEndpointName(view, host)];
+}
 
 /** Finds settings and services that work on a machine now, but will not work after its next boot. */
-export function nextBoot({ desired, facts }: View, host: HostId): readonly Finding[] {
+export function undoneAtBoot({ desired, facts }: View, host: HostId): readonly Finding[] {
   const { machine, units } = facts.hosts.get(host) ?? {};
   if (machine?.is !== 'known') return [];
   const failsOnSwap = kubeletOf(desired, host).failSwapOn !== false;

@@ -3,10 +3,9 @@ import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { tokenKeyId } from '../../model/token-key.ts';
 import { certificatesIn, isTrusted, publicHalvesIn } from '../../model/trusted.ts';
-import { tryParseCertificate } from '../../model/x509.ts';
 import type { KubeApi, KubeCall, KubeReadiness, KubeRefused } from '../../ports/kube-api.ts';
 import { deniedByPolicy } from './admission.ts';
-import { KUBERNETES_CA } from './kube.ts';
+import { KUBERNETES_CA, SERVED } from './kube.ts';
 import type { KubeStore } from './kube-store.ts';
 import { dnsEndpoints } from './kubeadm-inert.ts';
 import { KUBELET_CONFIG } from './kubelet.ts';
@@ -17,7 +16,6 @@ import type { InProcess } from './ports.ts';
 
 /** The connection timeout. */
 const GIVE_UP_MS = 5_000;
-const SERVED = '/etc/kubernetes/pki/apiserver.crt';
 const WRITES = /^(?:apply|patch|create|remove|evict) /;
 const CHECKS = ['ping', 'log', 'etcd', 'poststarthook/rbac/bootstrap-roles', 'shutdown'];
 
@@ -73,8 +71,7 @@ export function simKubeApi(own: InProcess, borrowed?: { ca: string }): KubeApi {
     const trusted = certificatesIn(machine.files.get(KUBERNETES_CA)?.content ?? '').filter(isValid);
     if (signer === undefined || !isValid(signer) || !trusted.some((ca) => ca === signer || isRenewalOf(signer, ca)))
       throw new KeelsonError('kube.tls', `no trusted connection to the API server on ${on}`, { host: on });
-    const served = tryParseCertificate(machine.files.get(SERVED)?.content ?? '');
-    if (served?.isCa === false && Date.parse(served.notAfter) <= sim.clock.wallMs())
+    if (kube.servesExpired(on))
       throw new KeelsonError('kube.tls', `the certificate of the API server on ${on} has expired`, { host: on });
     return server.is === 'without-etcd' ? server.is : server.store;
   }

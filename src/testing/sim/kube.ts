@@ -32,6 +32,7 @@ import { emulatedVersionOfPod, gitVersion, podStarts, versionOfPod } from './ver
 
 export const API_SERVER_MANIFEST = paths.apiServerManifest;
 export const KUBERNETES_CA = '/etc/kubernetes/pki/ca.crt';
+export const SERVED = '/etc/kubernetes/pki/apiserver.crt';
 const ETCD_CA = '/etc/kubernetes/pki/etcd/ca.crt';
 const ETCD_SERVER = '/etc/kubernetes/pki/etcd/server.crt';
 const ETCD_CLIENT = '/etc/kubernetes/pki/apiserver-etcd-client.crt';
@@ -357,6 +358,18 @@ export class SimKube {
   reach(from: SimMachine, endpoint: string): KubeStore | null {
     this.settle();
     return this.#reach(from, endpoint, (id) => this.#server(id));
+  }
+
+  /** Whether the endpoint leads to a ready API server whose certificate has not expired. */
+  isTrusted(from: SimMachine, endpoint: string): boolean {
+    const serverOn = (id: HostId) => (this.servesExpired(id) ? undefined : this.#server(id));
+    return this.#reach(from, endpoint, serverOn) !== null;
+  }
+
+  servesExpired(id: HostId): boolean {
+    const { machines, wallMs } = this.#options;
+    const served = tryParseCertificate(machines.get(id)?.files.get(SERVED)?.content ?? '');
+    return served?.isCa === false && Date.parse(served.notAfter) <= wallMs();
   }
 
   #reach(from: SimMachine, endpoint: string, serverOn: (id: HostId) => SimServer | undefined): KubeStore | null {

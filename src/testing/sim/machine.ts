@@ -159,6 +159,8 @@ export class SimMachine {
   freeBytes = 80_000_000_000;
   /** Whether the kernel has remounted that disk read-only, as it does after I/O errors. */
   readOnly = false;
+  /** Whether the machine knows only the names in its /etc/hosts. */
+  lacksDns = false;
   /** Whether sshd shows another host key than the vault has recorded. */
   hasOtherHostKey = false;
   /** The contents of files that keelson must not change, by path. Some of them are in directories that keelson also uses. */

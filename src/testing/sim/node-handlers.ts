@@ -16,7 +16,7 @@ import { jsonPatched, mergePatched } from './merge-patch.ts';
 import { ofFiles } from './read-handlers.ts';
 import { surveyOf } from './survey.ts';
 import { extraFlags, REFUSED, unitOf } from './systemd.ts';
-import { traitsOf } from './traits.ts';
+import { endpointNameOf, traitsOf } from './traits.ts';
 import { refusedByKubelet } from './versions.ts';
 
 /** The length and the header of a DNS response with one address. */
@@ -159,9 +159,14 @@ export const nodeHandlers = {
     const isNew = m.oldAddresses.length > 0 && !m.files.get('/etc/kubernetes/admin.conf')?.content.includes(address);
     if (isNew && !world.virtualIpsOf(m).includes(address) && world.kube.reach(m, endpoint) === null)
       return ok('timed-out\n');
-    return ok(world.kube.reach(m, endpoint) === null ? 'refused\n' : 'answers\n');
+    if (world.kube.reach(m, endpoint) === null) return ok('refused\n');
+    return ok(world.kube.isTrusted(m, endpoint) ? 'answers\n' : 'silent\n');
   },
   'resolve-name': (_m, { argv: [, , name = ''] }, world) => ok(`${world.kube.dnsRecords.get(name) ?? name} STREAM\n`),
+  'endpoint-name': (m, c, { kube }) => {
+    const [name = ''] = args(c);
+    return ok(endpointNameOf(m, name, kube.dnsRecords.get(name) ?? name));
+  },
   traits: (m, c) => ok(traitsOf(m, args(c))),
   survey: (m, _c, world) => ok(surveyOf(m, world)),
   'other-holders': () => ok(),

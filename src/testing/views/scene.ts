@@ -128,6 +128,7 @@ export function goodFacts(host: HostId, n = 0): Known<HostFacts> {
     balancer: null,
     balancerUse: new Map(),
     endpoint: null,
+    endpointName: null,
     formerPeers: new Map(),
     traits: null,
     artefacts: new Map(),

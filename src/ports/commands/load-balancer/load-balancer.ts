@@ -66,3 +66,13 @@ export function checkLoadBalancer(program: 'haproxy' | 'keepalived', candidate: 
 export function resolveName(name: string): ReadCommand {
   return readCommand('resolve-name', ['getent', 'ahosts', name]);
 }
+
+/**
+ * Prints how the machine resolves the endpoint's name:
+ * - `address=ADDRESS` if the name resolves.
+ * - `template=PATH` if cloud-init writes /etc/hosts from that file at each boot, and the file lacks the name.
+ * - `lostAtBoot=yes` if, in addition, only /etc/hosts knows the name.
+ */
+export function endpointName(name: string): ReadCommand {
+  return readCommand('endpoint-name', script(shellFile(import.meta.url, './endpoint-name.sh'), [name.toLowerCase()]));
+}
