@@ -1,4 +1,5 @@
 import { isReady } from '../../etcd-cluster/facts/conditions.ts';
+import { termsOfVolume } from '../../facts/pod-demands.ts';
 import { digestOf } from '../../model/canonical-json.ts';
 import type { KubeObject } from '../../model/kube-object.ts';
 import type { PodSpec } from '../../model/kube-shapes.ts';
@@ -119,7 +120,7 @@ function place(store: KubeStore, pod: KubeObject, nowMs: number): void {
   );
 }
 
-/** Whether the node affinity of the pod's bound volumes names the node. The simulation knows only terms that list host names. */
+/** Whether the node affinity of the pod's bound volumes allows the node. The simulation knows only terms about labels. */
 function hasVolumes(store: KubeStore, node: KubeObject, pod: KubeObject): boolean {
   const { namespace = 'default' } = pod.metadata;
   const { volumes = [] } = (pod.spec ?? {}) as PodSpec;
@@ -131,8 +132,11 @@ function hasVolumes(store: KubeStore, node: KubeObject, pod: KubeObject): boolea
       kind: 'PersistentVolume',
       name: Object(claim?.spec).volumeName ?? '',
     });
-    const { nodeAffinity } = Object(volume?.spec);
-    return nodeAffinity === undefined || JSON.stringify(nodeAffinity).includes(`"${node.metadata.name}"`);
+    const labels = { 'kubernetes.io/hostname': node.metadata.name, ...node.metadata.labels };
+    return (
+      termsOfVolume(volume ?? null)?.some(({ matchExpressions = [] }) => selects({ matchExpressions }, labels)) !==
+      false
+    );
   });
 }
 

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { ZONE } from '../../../src/desired/nodes.ts';
 import { hostId } from '../../../src/model/ids.ts';
 import type { KubeObject } from '../../../src/model/kube-object.ts';
 import { control } from '../../../src/testing/sim/systemd.ts';
@@ -115,14 +116,13 @@ function withVolume(key: string, value: string): readonly KubeObject[] {
 }
 
 it('a node keeps the zone that the volume of one of its pods needs', async () => {
-  const { sim, change } = await inUse();
-  const zone = 'topology.kubernetes.io/zone';
-  expect(await change({ labels: { [zone]: 'room-1' } }, ['worker-2'])).toBe('done');
-  await deploy(sim, ...withVolume(zone, 'room-1'));
-  expect(await change({ labels: { [zone]: 'room-2' } }, ['worker-2'])).toMatch(
+  const { sim, change } = await inUse(...withVolume(ZONE, 'room-1'));
+  expect(await change({ zone: 'room-1' }, ['worker-2'])).toBe('done');
+  expect(readyOn(sim, 'store')).toEqual(['worker-2']);
+  expect(await change({ zone: 'room-2' }, ['worker-2'])).toMatch(
     /^drain\.stranded: .*have a volume that does not match the new labels, and no other node would take them: default\/store-/,
   );
-  expect(storeOf(sim).find(node('worker-2'))?.metadata.labels?.[zone]).toBe('room-1');
+  expect(storeOf(sim).find(node('worker-2'))?.metadata.labels?.[ZONE]).toBe('room-1');
 });
 
 it('a pod whose volume allows only its own node is not evicted for a taint', async () => {
