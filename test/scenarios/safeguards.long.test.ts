@@ -169,7 +169,7 @@ const dangers: Record<Safeguard, Danger> = {
   safePaths: {
     shape: small,
     arrange: (sim) => {
-      sim.machines.get(hostId('worker-0'))?.alter('/var/lib/kubelet', { owner: 'admin' });
+      for (const machine of sim.machines.values()) machine.alter('/var/lib/kubelet', { owner: 'admin' });
       return having(small, { kubelet: { maxPods: 50 } });
     },
     steps: ['node-kubelet-config'],
