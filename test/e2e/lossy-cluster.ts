@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { compareVersions } from '../../src/model/version.ts';
 import type { EtcdGateway } from './etcd-gateway.ts';
 import { type ClusterYaml, createTestCluster, type TestCluster } from './harness.ts';
 import { type IdentityWatch, watchIdentities } from './identity-watch.ts';
@@ -22,6 +23,8 @@ export async function createLossyCluster(
     // These cases wait until the kubelets have tried again and again. By default they wait 10 s, then 20, 40 and more.
     config: (file) => {
       file.spec.kubelet.crashLoopBackOff = { maxContainerRestartPeriod: '1s' };
+      if (compareVersions(file.spec.kubernetesVersion, 'v1.35.0') < 0)
+        file.spec.kubelet.featureGates = { KubeletCrashLoopBackOffMax: true };
     },
   });
   await cluster.keelsonEnds(0, ['hosts', 'trust', '--yes']);

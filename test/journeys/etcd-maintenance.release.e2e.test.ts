@@ -57,7 +57,12 @@ etcdJourney(create, [
 
       // The first `backup list` has recorded the target's host key in the vault, so the machines' copies of the vault are outdated.
       const { steps } = await cluster.document(0, ['plan']);
-      expect(steps.map(({ kind }: ClusterYaml) => kind)).toEqual(['vault-copied', 'vault-copied', 'vault-copied']);
+      expect(steps.map(({ kind }: ClusterYaml) => kind)).toEqual([
+        'vault-stored',
+        'vault-copied',
+        'vault-copied',
+        'vault-copied',
+      ]);
       await cluster.keelsonEnds(0, ['apply', '--yes']);
     },
   },
