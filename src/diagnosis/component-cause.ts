@@ -5,7 +5,8 @@ import type { NodeLogs } from './node-logs.ts';
 /** Why a component of the control plane does not start on a machine, with advice. */
 export interface Cause {
   message: string;
-  action: string;
+  /** Undefined if no repair is known. */
+  action: string | undefined;
 }
 
 export type Component = (typeof STATIC_PODS)[number];
@@ -131,7 +132,9 @@ function componentCause(words: NodeLogs, component: Component, host: string): Ca
   if (start !== null && start.reason !== BACK_OFF)
     return {
       message: `the container ${component} on ${host} cannot be started (${start.reason}): ${start.said}`,
-      action: `Fix what the container runtime names (mounts are in ${FIELDS[component]}), ${AGAIN}.`,
+      action: /mount/.test(start.said)
+        ? `Correct ${FIELDS[component]}.extraVolumes, or create what they mount, ${AGAIN}.`
+        : undefined,
     };
   const ended = runs ? previous : newest;
   // The last lines of a container that has run for long are no cause, unless it has said why it exits.
@@ -155,7 +158,7 @@ const OF_KUBEADM =
   /\/etc\/kubernetes\/(?:pki\/(?:etcd\/)?(?:sa|ca|server|peer|apiserver[\w-]*|front-proxy-\w+)\.(?:crt|key|pub)|(?:scheduler|controller-manager)\.conf)\b/;
 
 /** Returns the advice for a component's last log lines. */
-function advice(component: Component, host: string, said: string): string {
+function advice(component: Component, host: string, said: string): string | undefined {
   const field = FIELDS[component];
   if (/no such file or directory/.test(said) && OF_KUBEADM.test(said))
     return 'Run keelson apply, which puts that file back.';
@@ -168,7 +171,7 @@ function advice(component: Component, host: string, said: string): string {
     return `Compare the machines’ clocks, and look at the certificates that keelson status lists; ${AGAIN}.`;
   if (/:2379|context deadline exceeded/.test(said))
     return `Make etcd answer first (keelson status shows what is wrong), ${AGAIN}.`;
-  return `Fix what the message names, ${AGAIN}. The whole log is below /var/log/pods on ${host}.`;
+  return undefined;
 }
 
 function imageCause(words: NodeLogs, component: string, host: string, said: string): Cause {
@@ -182,7 +185,7 @@ function imageCause(words: NodeLogs, component: string, host: string, said: stri
 }
 
 /** Returns the cause and the advice for an image that cannot be pulled. `text` is the error message of the kubelet or the container runtime. */
-export function missingImage(text: string, what: string, host: string): Cause {
+export function missingImage(text: string, what: string, host: string): Cause & { action: string } {
   const { image, why } = pullWords(text);
   return {
     message: `${host} cannot get the image ${image === null ? `of ${what}` : `${image} (${what})`}: ${why}`,
@@ -206,7 +209,7 @@ function kubeletCause({ complaints, kubelet }: NodeLogs, host: string): Cause {
   const said = exitReason(complaints);
   return {
     message: `the kubelet on ${host} does not become healthy (${kubelet === '' ? 'its state is unknown' : kubelet})${said === '' ? '' : `: ${said}`}`,
-    action: `Correct what the message names, such as a field of spec.kubelet, ${AGAIN}. journalctl -u kubelet on ${host} shows more.`,
+    action: `If the kubelet refuses a setting, correct it in spec.kubelet, ${AGAIN}.`,
   };
 }
 

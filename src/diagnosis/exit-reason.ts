@@ -55,6 +55,21 @@ export function serviceError(lines: readonly string[]): string {
   return bounded((reasons[0] ?? serious.at(-1) ?? '').trim().replace(/\.$/, ''));
 }
 
+/** Matches a panic, and systemd's reasons for a program that it cannot run or that a signal has ended. The most specific patterns come first. */
+const CRASHES = [
+  /^((?:panic|fatal error): .+)$/,
+  /(Failed (?:at step|to (?:execute|locate|load environment|run)) .+)$/,
+  /(\w[\w ]* exited, code=(?:dumped|killed), .+)$/,
+  /(Control process exited, .+)$/,
+] as const;
+
+/** Returns why a Kubernetes service has ended without an error line of its own; null if its journal ends otherwise. */
+export function crashReason(lines: readonly string[]): string | null {
+  const last = lines.slice(lines.findLastIndex((line) => /^[IWEF]\d{4} /.test(line)) + 1);
+  const [reason] = CRASHES.flatMap((form) => last.flatMap((line) => form.exec(line)?.[1] ?? []));
+  return reason === undefined ? null : bounded(reason);
+}
+
 /** Returns the message of a fatal log line in etcd's JSON format; undefined for any other line. */
 function fatal(line: string): string | undefined {
   return /"level":"(?:fatal|panic)"/.test(line) ? fieldsOf(line) : undefined;

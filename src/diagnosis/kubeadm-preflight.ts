@@ -96,7 +96,7 @@ function adviceFor(check: FailedCheck, host: string): string {
     const match = name.exec(check.name);
     if (match !== null) return advice(host, check, match[1] ?? '');
   }
-  return 'Fix what the check names.';
+  return 'Change the machine so that it passes the check.';
 }
 
 function told({ name, why }: FailedCheck, host: string): string {

@@ -18,7 +18,8 @@ export interface PodTrouble {
   /** Whether a controller recreates the pod when it is deleted. */
   owned: boolean;
   why: string;
-  action: string;
+  /** Absent if no repair is known. */
+  action?: string;
   /** Whether the problem is likely to persist, such as an image that cannot be pulled or a crash-looping container. */
   lasting: boolean;
   /** Whether the problem cannot disappear by itself, because the cluster's settings contradict each other. */
@@ -76,7 +77,7 @@ async function troubleOf(
 ): Promise<PodTrouble | null> {
   const { name, namespace = 'default', uid = '' } = object.metadata;
   const found =
-    (await reasonOf(kube, call, object, node)) ?? (withUnready ? await whyUnready(kube, call, object, node) : null);
+    (await reasonOf(kube, call, object, node)) ?? (withUnready ? await whyUnready(kube, call, object) : null);
   // A static pod is owned by its Node. This owner does not count, because it is not a controller that would recreate the pod.
   const owned = object.metadata.ownerReferences?.some(({ kind }) => kind !== 'Node') === true;
   return found === null ? null : { node, pod: `${namespace}/${name}`, uid, owned, certain: false, ...found };
@@ -108,8 +109,7 @@ async function reasonOf(
     const { waiting, terminated } = container.state ?? {};
     const reason = waiting?.reason ?? '';
     if (IMAGE.test(reason)) return missing(node, container, waiting?.message ?? reason);
-    if (UNSTARTED.test(reason))
-      return { why: `${reason}: ${text(waiting?.message ?? '')}`, action: repairAdvice(node), lasting: true };
+    if (UNSTARTED.test(reason)) return { why: `${reason}: ${text(waiting?.message ?? '')}`, lasting: true };
     if (reason !== 'CrashLoopBackOff' && (terminated === undefined || terminated.exitCode === 0)) continue;
     const previous = reason === 'CrashLoopBackOff';
     const log = await kube.podLog(call, { namespace, name }, { container: container.name, tailLines: LINES, previous });
@@ -119,14 +119,12 @@ async function reasonOf(
       ended?.reason === 'OOMKilled' ? 'killed for lack of memory' : `exit code ${ended?.exitCode ?? 'unknown'}`;
     const why = `its container ${container.name} exits (${how})${said === '' ? '' : `: ${said}`}`;
     const lasting = (container.restartCount ?? 0) > 1;
-    return OTHER_SUBNET.test(said)
-      ? { why, action: SAME_SUBNET, lasting, certain: true }
-      : { why, action: repairAdvice(node), lasting };
+    return OTHER_SUBNET.test(said) ? { why, action: SAME_SUBNET, lasting, certain: true } : { why, lasting };
   }
   if (status.phase !== 'Pending') return null;
   const why = await lastWarning(kube, call, namespace, name);
   if (why === null) return null;
-  return { why, action: repairAdvice(node), lasting: false, ...(why.startsWith('NetworkNotReady') && { waits: true }) };
+  return { why, lasting: false, ...(why.startsWith('NetworkNotReady') && { waits: true }) };
 }
 
 /** Returns what a container has logged that runs, but is not ready. */
@@ -134,7 +132,6 @@ async function whyUnready(
   kube: KubeApi,
   call: { on: HostId; signal: AbortSignal },
   pod: KubeObject,
-  node: string,
 ): Promise<Reason | null> {
   const { name, namespace = 'default', deletionTimestamp } = pod.metadata;
   const unready = (pod as PodShape).status?.containerStatuses?.find((one) => one.state?.running && one.ready === false);
@@ -147,7 +144,7 @@ async function whyUnready(
   const said = log.is === 'ok' ? exitReason(plainText(log.text).split('\n')) : '';
   if (said === '') return null;
   const why = `its container ${unready.name} runs, but is not ready. It has logged: ${said}`;
-  return { why, action: repairAdvice(node), lasting: false, waits: true };
+  return { why, lasting: false, waits: true };
 }
 
 function missing(node: string, { name, image = '' }: ContainerStatus, message: string): Reason {
@@ -163,12 +160,6 @@ function missing(node: string, { name, image = '' }: ContainerStatus, message: s
 const OTHER_SUBNET = /specified in the flannel net config doesn.t contain/;
 const SAME_SUBNET =
   'Make the pod network’s own subnet (Network in flannel’s net-conf.json) and spec.network.podSubnet the same; then run the same command again.';
-
-function repairAdvice(node: string): string {
-  // A pod that is not scheduled yet has no kubelet whose log could help.
-  const rest = node === '' ? '' : ` (journalctl -u kubelet on ${node} shows more)`;
-  return `Fix what the message names${rest}, then run the same command again.`;
-}
 
 /** Returns the newest warning event of a pod. It is used for pods in which no container has started. */
 async function lastWarning(

@@ -46,7 +46,7 @@ export function turns(): Turns {
               'interrupted',
               'this step did not start, because a step on another node has failed',
               {
-                action: 'Fix the cause of the step that has failed. Then run the same command again.',
+                action: 'Follow the advice for the step that has failed. Then run the same command again.',
                 cause: NO_TURN,
               },
             );

@@ -8,7 +8,7 @@ import { newestEvent } from './kube-events.ts';
 export interface NewPods {
   /** A webhook that the API server must ask about a new pod, and cannot reach. */
   deadWebhook: DeadWebhook | null;
-  /** The kubelet's message for each node on which a waiting pod's sandbox fails. Only a few nodes are read. */
+  /** The kubelet's message for each node on which a waiting pod's sandbox fails, or containerd's store is damaged. Only a few nodes are read. */
   sandboxErrors: ReadonlyMap<string, string>;
   /** The pods for which all nodes are tainted, cordoned or full, with the scheduler's message. */
   unscheduled: readonly { pod: string; why: string }[];
@@ -125,7 +125,19 @@ async function sandboxErrorsOf(
       : isLate && event.reason === 'FailedMount' && /"kube-api-access-(?!.*not found)/.test(event.message);
     return counts ? [[node, event.message]] : [];
   });
-  return new Map((await Promise.all(asked)).flat());
+  return new Map([...pending.flatMap((pod) => storeError(pod, now)), ...(await Promise.all(asked)).flat()]);
+}
+
+/** Matches the errors in which containerd misses a part of its own store. The sandbox may still start, because it has another image. */
+const OF_STORE =
+  /io\.containerd\.(?:snapshotter|content|metadata)|content digest \S+ not found|snapshot \S+ does not exist/;
+
+function storeError(pod: KubeObject, now: number): [string, string][] {
+  const [waiting] = waitingFor('ContainersReady', [pod], now);
+  const { initContainerStatuses = [], containerStatuses = [] } = (pod as PodShape).status ?? {};
+  const messages = [...initContainerStatuses, ...containerStatuses].map(({ state }) => state?.waiting?.message ?? '');
+  const error = messages.find((message) => OF_STORE.test(message) && /no such file|not found|not exist/.test(message));
+  return waiting !== undefined && waiting.ms > PATIENCE_MS && error !== undefined ? [[waiting.node, error]] : [];
 }
 
 /** A pod that asks for a sandbox of its own kind says nothing about the others. */

@@ -11,7 +11,7 @@ export interface ErrorDetails {
   /** The title of the step that failed. */
   step?: string;
   /** The next action for the user, when the general advice in `errorCodes` is not precise enough. */
-  action?: string;
+  action?: string | undefined;
   /** Output that explains the failure: limited in length, without secrets. `-v` shows it, and the journal stores it. */
   output?: string;
   findings?: readonly Finding[];

@@ -122,8 +122,8 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
     'Fix the cause, then run keelson apply again: it creates new tokens and continues.',
   ],
   'node.not-ready': [
-    'The kubelet has joined the cluster, but the node cannot run pods yet. Usually the pod network is the cause: its pod on that node does not start, or its image cannot be pulled. The message quotes the last output of the container. To see the pods of the node:',
-    '    kubectl get pods -A -o wide --field-selector spec.nodeName=NODE\n    kubectl describe node NODE',
+    'The kubelet has joined the cluster, but the node cannot run pods yet. Usually the pod network is the cause: its pod on that node does not start, or its image cannot be pulled. The message quotes the last output of the container. If the other nodes work, and no smaller repair is named:',
+    '    keelson apply --rebuild NODE',
   ],
 
   // --- machines that leave
@@ -336,9 +336,7 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   // --- reboots
   'reboot.not-back': [
     'keelson waits up to spec.timeouts.hostReturn for the machine to boot. It then waits up to the same time for the etcd member, the API server and the node on this machine to become ready. If either wait times out, keelson reboots no more machines, because the same cause, such as a new kernel, could break them too.',
-    'If the machine does not answer, look at its console. If it answers, log in and find the service that has failed:',
-    '    systemctl --failed',
-    '    journalctl -b -u kubelet',
+    'If the machine does not answer, look at its console. If it answers, the message has the reason that keelson status finds, and the advice names its repair.',
     'When the machine works again, run the same command again. It reboots only the machines that have not rebooted yet. The node of the failed machine stays cordoned until you run that command or keelson apply.',
   ],
 };

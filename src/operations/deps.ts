@@ -9,6 +9,7 @@ import type { Rehearsal } from './drill/report.ts';
 import { testAfterRun } from './pod-test/operation.ts';
 import { awaitHealthy } from './run/await-healthy.ts';
 import { probedRun } from './run/probed-run.ts';
+import { withKnownReason } from './run/waited-in-vain.ts';
 
 /**
  * The functions that a simulation replaces, in addition to the engine's ports. The simulation injects faults through `policy`. It keeps backups in memory,
@@ -19,6 +20,7 @@ export interface OperationDeps {
   readonly probedRun: typeof probedRun;
   readonly testAfterRun: typeof testAfterRun;
   readonly awaitHealthy: typeof awaitHealthy;
+  readonly withKnownReason: typeof withKnownReason;
   readonly saveBeforeUpgrade: typeof saveBeforeUpgrade;
   readonly saveBeforeReset: typeof saveBeforeReset;
   readonly saveBeforeRestore: typeof saveBefore;
@@ -34,6 +36,7 @@ export const standardDeps: OperationDeps = {
   probedRun,
   testAfterRun,
   awaitHealthy,
+  withKnownReason,
   saveBeforeUpgrade,
   saveBeforeReset,
   saveBeforeRestore: saveBefore,

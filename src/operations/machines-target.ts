@@ -75,6 +75,7 @@ export function machinesTarget(context: Context, deps: OperationDeps = standardD
     waitsFor: machines.asked,
     layout: () => layoutOf(subject.config),
     status: async (signal) => ({ kind: 'Status', report: await readStatus(context, signal) }),
+    explain: (error, signal) => deps.withKnownReason(context, error, signal),
     readRotation: async (signal) => (await import('./status/rotation-status.ts')).readRotation(context, signal),
     backUp: async (request, signal) => {
       const { createBackup } = await import('./backup/create.ts');

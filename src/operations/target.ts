@@ -1,3 +1,4 @@
+import type { KeelsonError } from '../model/errors.ts';
 import type { Finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import type { Grant } from '../model/rbac.ts';
@@ -58,6 +59,8 @@ export interface Target extends AsyncDisposable {
   /** Returns the machines with their roles and zones. Absent for an etcd on Kubernetes, which has no machines. */
   readonly layout?: () => Layout;
   readonly status: (signal: AbortSignal) => Promise<TargetStatus>;
+  /** Returns the error of a command that has waited in vain, with the reason that `status` knows. Absent for an etcd on Kubernetes. */
+  readonly explain?: (error: KeelsonError, signal: AbortSignal) => Promise<KeelsonError>;
   /** Reads the progress of a rotation. Changes nothing. */
   readonly readRotation: (signal: AbortSignal) => Promise<RotationReport>;
   /** Saves all data of etcd to an encrypted file. */

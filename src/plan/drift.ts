@@ -1,4 +1,4 @@
-import { OPERATOR } from '../model/ids.ts';
+import { type HostId, OPERATOR } from '../model/ids.ts';
 import { etcdMemberReplace } from '../steps/etcd/etcd-member-join.ts';
 import { endpointLeft } from '../steps/kubernetes/control-plane/endpoint-left.ts';
 import { traitsOf } from '../steps/registry.ts';
@@ -33,6 +33,12 @@ export function driftIn(result: PlanResult, kubeAsked: boolean, withoutUpgrade =
   return [...groups.values()].flatMap(([first, ...more]) =>
     first === undefined ? [] : [{ in: placeOf(first), steps: [first, ...more] }],
   );
+}
+
+/** Whether the plan can run, and does more on this machine than to wait. */
+export function changesMachine(result: PlanResult, host: HostId): boolean {
+  const steps = result.ok ? result.plan.steps : [];
+  return steps.some((step) => step.on === host && step.changes.length > 0 && traitsOf(step).onlyWaits !== true);
 }
 
 function placeOf(step: PlannedStep): Drift['in'] {

@@ -112,8 +112,7 @@ function refusedBy(host: HostId, name: string, message: string): KeelsonError {
     'kube.answer',
     `the API server refuses a request for keelson’s lock (Lease ${name}): ${message}`,
     {
-      action:
-        'Fix the cause that the API server gives. Your kubeconfig needs permission to read and write this Lease. Then run the same command again.',
+      action: 'Your kubeconfig needs permission to read and write this Lease. Then run the same command again.',
       host,
     },
   );

@@ -43,7 +43,7 @@ export function lockHostOver(id: HostId, run: RunRaw, clock: Clock): LockHost {
       const { code, message, details } = asKeelsonError(error);
       throw new KeelsonError(code, `keelson cannot tell who holds the lock on ${id}: ${message}`, {
         ...details,
-        action: `Fix the cause on ${id} (check memory, the number of processes and the disk of ${STATE_DIRECTORY}), then run the same command again.`,
+        action: `On ${id}, check memory, the number of processes and the disk of ${STATE_DIRECTORY}, then run the same command again.`,
       });
     }
   }

@@ -7,15 +7,19 @@ export const LOGS = 'Read /var/log/pods/kube-system_* and journalctl -u kubelet 
 
 const MANIFEST = 'Correct what the message names, on the machine or in the manifest in /etc/kubernetes/manifests.';
 
+const RESTART =
+  'Run systemctl restart containerd kubelet there. If that does not help, reset the node, and join it again.';
+
 const BY_HAND: Partial<Record<ErrorCode, string>> = {
   'status.member-down': `${MANIFEST} Delete no data directory.`,
   'status.api-server': MANIFEST,
   'status.api-server-unknown': LOGS,
   'status.no-api-server': LOGS,
   'status.component': MANIFEST,
-  'status.kubelet': 'Correct what journalctl -u kubelet shows there, and run systemctl restart kubelet.',
-  'status.container-runtime':
-    'Correct what journalctl -u containerd shows there, and run systemctl restart containerd.',
+  'status.kubelet': 'Correct what the kubelet’s error names, and run systemctl restart kubelet there.',
+  'status.container-runtime': 'Correct what containerd’s error names, and run systemctl restart containerd there.',
+  'status.node-not-ready': RESTART,
+  'node.no-pod': RESTART,
   'status.workload': 'Run kubectl -n kube-system get all to see what is missing or fails, and repair it.',
   'status.alarm-nospace': `${SHRINK} Then run etcdctl alarm disarm.`,
   'status.alarm-corrupt':

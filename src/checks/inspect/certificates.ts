@@ -40,7 +40,8 @@ const RESTART =
   'restart kube-apiserver, kube-controller-manager, kube-scheduler and etcd there: move their manifests out of the directory for 20 seconds';
 const ACTIONS: Readonly<Record<Kind, string>> = {
   kubeadm: `On one machine at a time, run kubeadm certs renew all. Then ${RESTART}.`,
-  kubelet: 'The kubelet should have renewed it by now. Run journalctl -u kubelet there to see why it has not.',
+  kubelet:
+    'The kubelet should have renewed it by now. Check that the clocks agree, and that a controller manager runs.',
   embedded: UNEMBED,
   unverified:
     'The API servers do not verify it, so only other clients may fail. To renew it, delete kubelet.crt and kubelet.key, and restart the kubelet.',

@@ -190,7 +190,7 @@ export const serviceAccountKeys: StatusCheck = ({ view, plan }) => {
 };
 
 const BY_KUBELET =
-  'The kubelet should renew this certificate itself, with a CertificateSigningRequest that the controller manager signs. Read the logs of both to see why this did not happen.';
+  'The kubelet should renew this certificate itself, with a CertificateSigningRequest that the controller manager signs. Check that the clocks agree, and that a controller manager runs. keelson apply issues a new certificate once this one has expired.';
 
 const WITH_CA = 'This certificate expires together with the CA of etcd, and so would a new one. Plan a new CA now.';
 

@@ -20,7 +20,7 @@ export function unloadedNetwork(view: View, host: HostId, complaint: string): Ca
   if (first === undefined) return { message: `${CNI_FOLDER} on ${host} has no CNI configuration`, action: rewrite };
   return {
     message: `its container runtime has not loaded ${CNI_FOLDER}/${sanitizedLine(first)}`,
-    action: `journalctl -u containerd on ${host} shows why. Move the file away if it is damaged. ${rewrite}`,
+    action: `Move the file away if it is damaged. ${rewrite}`,
   };
 }
 

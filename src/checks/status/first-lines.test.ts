@@ -65,7 +65,8 @@ kubelet|E0102 08:00:00.2 1 run.go:72] "command failed" err="failed to run Kubele
 /** Returns the first finding for a pod that has lacked a condition for some seconds, and has these events. */
 async function withPod(type: string, seconds: number, errors: readonly string[], message = '') {
   const lastTransitionTime = new Date(Date.parse(AT) - seconds * 1000).toISOString();
-  const status = { conditions: [{ type, status: 'False', message, lastTransitionTime }] };
+  const containerStatuses = [{ name: 'web', state: { waiting: { message } } }];
+  const status = { conditions: [{ type, status: 'False', message, lastTransitionTime }], containerStatuses };
   const metadata = { namespace: 'shop', name: 'web' };
   const objects: KubeObject[] = [
     { apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName: 'worker-0' }, status },
@@ -104,6 +105,15 @@ it('a sandbox’s error counts after a minute, and a lack of addresses at once',
   expect(await withPod(SANDBOX, 15, ['agent is starting', 'agent is starting'])).toEqual({ healthy: true });
   expect(await withPod(SANDBOX, 90, ['failed to reserve sandbox name'])).toEqual({ healthy: true });
   expect(await withPod(SANDBOX, 90, ['container init was OOM-killed'])).toEqual({ healthy: true });
+});
+
+it('a node whose snapshots are gone is quoted, and gets the general remedy', async () => {
+  const gone =
+    'failed to stat parent: stat /var/lib/containerd/io.containerd.snapshotter.v1.overlayfs/snapshots/1/fs: no such file or directory';
+  const told = { message: expect.stringContaining(gone), action: expect.stringContaining('apply --rebuild worker-0') };
+  expect(await withPod(SANDBOX, 90, [gone])).toMatchObject(told);
+  expect(await withPod('ContainersReady', 90, [], gone)).toMatchObject(told);
+  expect(await withPod('ContainersReady', 90, [], 'secret "db" not found')).toEqual({ healthy: true });
 });
 
 it('a pod that no node takes is named, unless its own demands are the reason', async () => {

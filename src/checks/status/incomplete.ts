@@ -18,6 +18,7 @@ import { isKnownMachine } from '../../state/nodes/known-machine.ts';
 import type { Symptom } from '../causes.ts';
 import { joinWords } from '../text.ts';
 import { lostData } from './data.ts';
+import { generalRemedy } from './general-remedy.ts';
 import { insteadOfApply } from './refused.ts';
 import type { StatusCheck, StatusInput } from './types.ts';
 
@@ -45,9 +46,12 @@ function isSetUp(view: View, host: HostId): boolean {
 function onMachine({ view, plan }: StatusInput, host: HostId): readonly Symptom[] {
   const all = [...(isAdopted(view) ? [] : basicsOn(view.desired, host)), ...extrasOn(view.desired, host)];
   const isPlanned = plan.ok && plan.plan.steps.some(({ on, changes }) => on === host && changes.length > 0);
-  const byHand = {
-    action: `apply does not put this back. Install a program’s package again, and take a file from a backup of ${host}. Or remove the machine from the cluster, and add it again.`,
-  };
+  const isNode = view.desired.nodes.some((node) => node.host === host);
+  const byHand = isNode
+    ? generalRemedy(host)
+    : {
+        action: `apply does not put this back. Install a program’s package again, and take a file from a backup of ${host}.`,
+      };
   return all.flatMap((installed): Symptom[] => {
     const lost = lostParts(view, host, installed);
     if (lost.length === 0) return [];

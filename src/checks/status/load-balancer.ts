@@ -101,7 +101,7 @@ function endpointFindings(endpoint: string, report: EndpointReport): Symptom[] {
     found.push(
       finding('status.virtual-ip', 'error', `no machine of the load balancer holds ${virtualIp}`, {
         action:
-          'Check that keepalived (or kube-vip, if you use it) runs on the machines of the load balancer, and read its log there to see why none takes the virtual IP.',
+          'Run keelson apply, which starts keepalived or kube-vip where it is stopped. A machine takes the virtual IP only while its health check passes.',
       }),
     );
   if (answers === false) {

@@ -22,6 +22,7 @@ import { madePlan, plannedStep } from '../../testing/views/plan.ts';
 import { AT, known, openVault, type Scene, scene, unit } from '../../testing/views/scene.ts';
 
 const none: PlanResult = madePlan();
+const OR_REBUILD = 'If that does not help, run keelson apply --rebuild worker-0.';
 
 function report(
   change: Scene = {},
@@ -395,8 +396,14 @@ describe('a cluster that is ill', () => {
   });
   it('sends to apply for a node’s kubelet that was stopped', () => {
     const stopped = { units: new Map([['kubelet.service', unit('inactive')]]) };
-    const { findings } = report({ facts: { 'worker-0': stopped } });
-    expect(findings[0]).toMatchObject({ code: 'status.kubelet', action: 'Run keelson apply: it starts the kubelet.' });
+    const plan = madePlan([
+      plannedStep('node-kubelet', { on: hostId('worker-0'), changes: [{ summary: 'start it' }] }),
+    ]);
+    const { findings } = report({ facts: { 'worker-0': stopped } }, { plan });
+    expect(findings[0]).toMatchObject({
+      code: 'status.kubelet',
+      action: `Run keelson apply: it starts the kubelet. ${OR_REBUILD}`,
+    });
   });
 
   it('tells at once of a containerd that was stopped, and what starts it, also when its node is not Ready', () => {
@@ -404,7 +411,7 @@ describe('a cluster that is ill', () => {
       ['kubelet.service', unit()],
       ['containerd.service', unit('inactive')],
     ]);
-    const step = plannedStep('node-runtime', { on: hostId('worker-0') });
+    const step = plannedStep('node-runtime', { on: hostId('worker-0'), changes: [{ summary: 'start it' }] });
     const advice = (plan: PlanResult) =>
       report(
         { facts: { 'worker-0': { units } }, kube: kubeFacts({ nodes: { 'worker-0': { ready: false } } }) },
@@ -413,10 +420,12 @@ describe('a cluster that is ill', () => {
         .findings.filter(({ code }) => code !== 'status.drift')
         .map(({ severity, code, action }) => `${severity} ${code}: ${action}`);
     expect(advice(madePlan([step]))).toEqual([
-      'error status.container-runtime: Run keelson apply: it starts the container runtime.',
-      'error status.node-not-ready: Run keelson apply: it starts the container runtime.',
+      `error status.container-runtime: Run keelson apply: it starts the container runtime. ${OR_REBUILD}`,
+      `error status.node-not-ready: Run keelson apply: it starts the container runtime. ${OR_REBUILD}`,
     ]);
-    expect(advice(none)).toContain('error status.container-runtime: Start it there: systemctl start containerd.');
+    expect(advice(none)).toContain(
+      `error status.container-runtime: Start it there: systemctl start containerd. ${OR_REBUILD}`,
+    );
   });
 
   it.each([
@@ -431,7 +440,7 @@ describe('a cluster that is ill', () => {
       'worker-0',
       joinedNode({ kubeconfigs: new Set(), kubeletCertificate: false }),
       'kubelet.conf',
-      'Then add the machine again',
+      'keelson apply --rebuild worker-0',
     ],
   ])('tells which kubeconfigs %s lacks', (host, node, files, action) => {
     const found = report({ facts: { [host]: { node } } }).findings.filter(

@@ -24,6 +24,7 @@ import { missingManifests } from '../common/manifests.ts';
 import { nodeFindings } from '../common/nodes.ts';
 import { joinWords, quoted, sanitizedLine } from '../text.ts';
 import { unloadedNetwork } from './cni-files.ts';
+import { generalRemedy } from './general-remedy.ts';
 import { MISSING, nodeStateOf } from './kubernetes.ts';
 import { insteadOfApply } from './refused.ts';
 import { stoppedServices } from './services.ts';
@@ -84,9 +85,9 @@ export function causeFinding(code: Finding['code'], cause: Cause, host: HostId):
 }
 
 /** Adapts the advice of a diagnosis to `keelson status`. The original advice is written for a user who has just run `keelson apply`. */
-function forStatus({ action }: Cause): string {
+function forStatus({ action }: Cause): string | undefined {
   return action
-    .replace(
+    ?.replace(
       /^Correct (spec\S+extraArgs) in cluster.yaml, .*/,
       'Run keelson apply, which undoes an edit of the manifest. If the setting is in $1, correct it there first.',
     )
@@ -94,8 +95,8 @@ function forStatus({ action }: Cause): string {
 }
 
 /** Returns the advice for a failing pod without "run the same command again", because the kubelet restarts the pod by itself. */
-export function podAdvice({ action }: PodTrouble): string {
-  return action.replace(/[;,] then run the same command again\.$/, '.');
+export function podAdvice({ action }: PodTrouble): string | undefined {
+  return action?.replace(/[;,] then run the same command again\.$/, '.');
 }
 
 export const staticPods = ofCluster(({ view, plan }) => {
@@ -140,10 +141,6 @@ function issueAgain(name: string): string {
   return `Move ${name}.crt and ${name}.key in /etc/kubernetes/pki away, and run keelson apply.`;
 }
 
-/** The advice for a node that has lost both kubelet.conf and the kubelet's certificate. Such a node must join again. */
-const JOIN_AGAIN =
-  'Remove the machine from cluster.yaml and run keelson apply. Then add the machine again, and run keelson apply once more.';
-
 export const kubeconfigs = ofCluster(({ view, plan }, kubernetes) =>
   view.desired.nodes.flatMap(({ host, role, name }): Finding[] => {
     const state = nodeStateOf(view, host);
@@ -155,11 +152,11 @@ export const kubeconfigs = ofCluster(({ view, plan }, kubernetes) =>
     const missing = ['kubelet' as const, ...own].filter((file) => !state.kubeconfigs.has(file));
     if (missing.length === 0) return [];
     const files = joinWords(missing.map((file) => `${file}.conf`));
+    const message = `/etc/kubernetes on ${host} has no ${files}`;
+    // A node that has lost both kubelet.conf and the kubelet's certificate must join again.
     const lost = missing.includes('kubelet') && !state.kubeletCertificate;
-    const advice = lost ? { action: JOIN_AGAIN } : insteadOfApply(plan);
-    return [
-      finding('status.kubeconfig-missing', 'error', `/etc/kubernetes on ${host} has no ${files}`, { host, ...advice }),
-    ];
+    const advice = lost ? generalRemedy(host) : insteadOfApply(plan);
+    return [finding('status.kubeconfig-missing', 'error', message, { host, ...advice })];
   }),
 );
 

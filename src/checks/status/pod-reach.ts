@@ -58,11 +58,8 @@ function noResolver(host: HostId, file: string): Finding {
 function noPlugins(view: View, tested: Tested): readonly Finding[] {
   return tested.flatMap(([host, { missingPlugins = [] }]) => {
     if (missingPlugins.length === 0) return [];
-    const flannel = `kubectl -n kube-flannel delete pod --field-selector spec.nodeName=${desiredNode(view, host).name}`;
-    const action =
-      view.desired.software.source === 'bundle'
-        ? 'Run keelson apply, which puts back what is missing.'
-        : `On ${host}, install the package kubernetes-cni again, or whichever has the CNI plug-ins. A new flannel pod puts back its own: ${flannel}`;
+    const isBundled = view.desired.software.source === 'bundle';
+    const action = isBundled ? 'Run keelson apply, which puts back what is missing.' : undefined;
     const message = `no new pod starts on ${host}: it lacks ${joinWords(missingPlugins.map(sanitizedLine))}`;
     return finding('node.network', 'error', message, { host, action });
   });
@@ -152,7 +149,7 @@ function silentDns(view: View, tested: Tested): readonly Finding[] {
     const message = `pods on ${joinWords(hosts, 3)} cannot resolve names: their DNS address ${address} ${same[0]?.problem}`;
     const action =
       address === service
-        ? 'Look at the pods of kube-proxy on these nodes, and at those of CoreDNS: kubectl -n kube-system get pods -o wide.'
+        ? 'New pods of kube-proxy write the rules for Services again: kubectl -n kube-system delete pod -l k8s-app=kube-proxy'
         : `CoreDNS has the address ${service}. Start the DNS server that should answer at ${address}. Or, to use CoreDNS, set spec.kubelet.clusterDNS to [${service}], run keelson apply, and restart the pods.`;
     // Every pod network lets a node reach its own pods, so its own policies cannot fail the lookups of all nodes.
     const isEverywhere = hosts.length === tested.length && !tested.some(([, { mayBeFiltered }]) => mayBeFiltered);

@@ -1,6 +1,5 @@
 import { KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
 import { CONTAINERD, KUBELET } from '../../desired/units.ts';
-import { RUNTIME_DIRECTORY } from '../../facts/preflight/disks.ts';
 import type { View } from '../../facts/types.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -85,9 +84,8 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
   const exit = errors?.get(CONTAINERD);
   const disabled = containerdLacks(view, host).filter(({ set }) => set.startsWith('disabled_plugins'));
   if (exit !== undefined) {
-    const action = 'Fix what the message names. Then start it there: systemctl restart containerd.';
-    const exits = runtime(`containerd on ${host} exits after each start: ${quoted(exit)}`, action);
-    found.push(DAMAGED_DATABASE.test(exit) ? { ...exits, action: withoutState(host) } : exits);
+    const message = `containerd on ${host} exits after each start: ${quoted(exit)}`;
+    found.push(finding('status.container-runtime', 'error', message, { host }));
   } else if (containerd.active !== 'active') {
     const message = `containerd on ${host} is ${sanitizedLine(containerd.active)}: no pod can be started there`;
     found.push(runtime(message, 'Start it there: systemctl start containerd.'));
@@ -98,19 +96,12 @@ export function stoppedServices({ view, plan, logs }: StatusInput, host: HostId)
   return found;
 }
 
-/** Matches what bbolt says of a damaged file. containerd keeps its metadata in such files. */
-const DAMAGED_DATABASE = /freelist|freepages|\bpage (?:type|expected|\d)|invalid (?:page|database)|checksum error/i;
-
-function withoutState(host: HostId): string {
-  return `containerd’s database is damaged. On ${host}, run systemctl stop containerd, move ${RUNTIME_DIRECTORY} away, and reboot the machine. Then run keelson apply, which brings the images back.`;
-}
-
 function masked(code: Symptom['code'], host: HostId, unit: string): Symptom {
   const action = `On the machine, run systemctl unmask ${unit}, and systemctl enable --now ${unit}.`;
   return finding(code, 'error', `${unit} on ${host} is masked, so systemd does not start it`, { host, action });
 }
 
-/** The advice for a kubelet that exits, by its last message. */
+/** The known repairs for a kubelet that exits, by its last message. */
 const KUBELET_ADVICE: readonly (readonly [RegExp, string])[] = [
   [/swap on/, 'On the machine, run swapoff -a, and remove the swap entry from /etc/fstab.'],
   [/certificate.* is expired/, 'Run keelson apply, which renews the kubelet’s client certificate.'],
@@ -120,13 +111,16 @@ const KUBELET_ADVICE: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /CRI |runtime\.v1|\.sock/,
-    'After a boot the kubelet may start before containerd: then run keelson status again in a minute. Otherwise repair the container runtime: journalctl -u containerd shows why it does not serve the kubelet.',
+    'After a boot the kubelet may start before containerd: then run keelson status again in a minute.',
   ],
   [
     /failed to parse kubelet flag/,
     `On the machine, correct that flag in ${KUBELET_FLAG_FILES}. Then run systemctl restart kubelet.`,
   ],
-  [/^/, 'Correct what the kubelet’s error names, such as a field of spec.kubelet, then run keelson apply.'],
+  [
+    /validate kubelet configuration|invalid configuration|online-cpus/,
+    'If that setting is in spec.kubelet, correct it there. Then run keelson apply, which undoes an edit on the machine.',
+  ],
 ];
 
 const RUNS_CONTAINERD: readonly string[] = ['container-runtime', 'node-runtime'];

@@ -49,7 +49,7 @@ const dead = turned(false, 180);
 describe('a component that only stands by', () => {
   it('is told of when it is not ready, with its reason', () => {
     const why = 'its container kube-scheduler exits (exit code 1): unknown flag: --nonsense';
-    const action = 'Fix what the message names, then run the same command again.';
+    const action = 'Correct that flag, then run the same command again.';
     const pod = 'kube-system/kube-scheduler-cp-1';
     const trouble: PodTrouble = {
       node: 'cp-1',
@@ -68,8 +68,8 @@ describe('a component that only stands by', () => {
       `error status.component cp-1: kube-scheduler on cp-1 is not ready: ${why}`,
     ]);
     expect(found.own.map((f) => f.action)).toEqual([
-      'Look at /var/log/pods/kube-system_kube-controller-manager-* on cp-1, and at its kubelet’s log: journalctl -u kubelet.',
-      'Fix what the message names.',
+      'If this lasts, run keelson apply --rebuild cp-1, which installs the node again and keeps the data of its volumes.',
+      'Correct that flag. If that does not help, run keelson apply --rebuild cp-1.',
     ]);
   });
 

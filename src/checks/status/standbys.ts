@@ -40,8 +40,7 @@ export const standbys = ofCluster((input, kubernetes) => {
       if (exits !== undefined) return [exits];
       const trouble = input.troubles.find((one) => one.pod === `kube-system/${pod}-${name}`);
       const message = `${pod} on ${host} is not ready: ${trouble?.why ?? problem}`;
-      const log = `Look at /var/log/pods/kube-system_${pod}-* on ${host}, and at its kubelet’s log: journalctl -u kubelet.`;
-      const details = { host, action: trouble === undefined ? log : podAdvice(trouble) };
+      const details = { host, action: trouble && podAdvice(trouble) };
       return [
         finding(BALANCERS.includes(pod) ? 'status.load-balancer' : 'status.component', 'error', message, details),
       ];

@@ -40,7 +40,7 @@ export const unread: StatusCheck = ({ view }) =>
         'check.unknown',
         'warning',
         `keelson could not read the following on ${host}: ${joinWords(same.map(({ what }) => what))} (${sanitizedLine(because)})`,
-        { host, action: `Fix the cause on ${host}, then run keelson status again.` },
+        { host, action: `Check the memory and the disks of ${host}, then run keelson status again.` },
       ),
     );
   });

@@ -26,7 +26,7 @@ const trouble = (pod: string): PodTrouble => ({
   uid: pod,
   owned: true,
   why: 'its container kube-proxy exits (exit code 1): no such flag',
-  action: 'Fix what the message names, then run the same command again.',
+  action: 'Correct that flag, then run the same command again.',
   lasting: true,
   certain: false,
 });
@@ -89,7 +89,7 @@ it('gives the reason of a pod, and names the others', () => {
   expect(found.told).toEqual([
     'error kube-proxy is ready on 2 of 4 nodes. The pod kube-system/kube-proxy-1: its container kube-proxy exits (exit code 1): no such flag; alike with kube-system/kube-proxy-2',
   ]);
-  expect(found.actions).toEqual(['Fix what the message names.']);
+  expect(found.actions).toEqual(['Correct that flag. If that does not help, run keelson apply --rebuild worker-0.']);
 });
 
 it('gives the reason of the pod that keeps a node from being Ready', () => {
@@ -105,7 +105,7 @@ it('gives the reason of the pod that keeps a node from being Ready', () => {
   expect(notReady(false)).toMatchObject({
     message:
       'node worker-0 is not Ready: the pod kube-flannel/kube-flannel-ds-1: no image. The kubelet says: cni plugin not initialized',
-    action: 'Fix what the message names.',
+    action: 'Correct that flag. If that does not help, run keelson apply --rebuild worker-0.',
   });
   // What the API shows of a silent node's pods is old.
   expect(notReady(true)?.message).toBe('node worker-0 is not Ready: cni plugin not initialized');

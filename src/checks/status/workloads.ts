@@ -1,8 +1,11 @@
 import type { PodTrouble } from '../../diagnosis/pod-trouble.ts';
+import type { View } from '../../facts/types.ts';
+import type { Advice } from '../../model/advice.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { Part, Symptom } from '../causes.ts';
 import { joinWords, sanitizedLine } from '../text.ts';
+import { ALL_ALIKE, canRebuild, generalRemedy } from './general-remedy.ts';
 import { dnsHosts, hostsOf, podAdvice } from './nodes.ts';
 import type { KubernetesReport, StatusCheck, WorkloadReport } from './types.ts';
 
@@ -33,7 +36,7 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
           const pod = troubles.find((trouble) => trouble.lasting && isOf(trouble, workload));
           if (pod === undefined) return [];
           const message = `${ready} of ${wanted} pods of ${sanitizedLine(name)} ${ready === 1 ? 'is' : 'are'} ready. The pod ${sanitizedLine(pod.pod)} on ${sanitizedLine(pod.node)}: ${pod.why}`;
-          const found = finding('status.workload', severityOf(workload), message, { action: podAdvice(pod) });
+          const found = finding('status.workload', severityOf(workload), message, adviceFor(view, workload, pod));
           return [{ ...found, part: 'workload', on: hostsOf(view, [pod.node]) }];
         }),
         ...failingWorkloads(kubernetes).map((workload): Symptom => {
@@ -49,27 +52,35 @@ export const workloads: StatusCheck = ({ view, troubles, kubernetes }) =>
                 );
           // Pods that no node has taken may wait for any of them. A DaemonSet whose pods name no trouble may lack its pod on any of them.
           const isAnywhere = own.length > 0 ? own.every(({ node }) => node === '') : workload.kind === 'DaemonSet';
-          return { ...failure(workload, own), part: partOf(workload), ...(!isAnywhere && { on }) };
+          return { ...failure(view, workload, own), part: partOf(workload), ...(!isAnywhere && { on }) };
         }),
       ];
 
-function failure(workload: WorkloadReport, [first, ...others]: readonly PodTrouble[]): Finding {
-  const { kind, namespace, name, wanted, ready } = workload;
+function failure(view: View, workload: WorkloadReport, [first, ...others]: readonly PodTrouble[]): Finding {
+  const { kind, name, wanted, ready } = workload;
   const none =
     wanted === 1
       ? `the pod of ${sanitizedLine(name)} is not ready`
       : `none of the ${wanted} pods of ${sanitizedLine(name)} is ready`;
   const what = kind === 'Deployment' ? none : `${sanitizedLine(name)} is ready on ${ready} of ${wanted} nodes`;
-  if (first === undefined)
-    return finding('status.workload', 'error', what, {
-      action: `Look at its pods: kubectl -n ${namespace} get pods -o wide, and kubectl describe of those that are not ready.`,
-    });
+  if (first === undefined) return finding('status.workload', 'error', what);
   const alike = joinWords(
     others.map(({ pod }) => sanitizedLine(pod)),
     3,
   );
   const message = `${what}. The pod ${sanitizedLine(first.pod)}: ${first.why}${alike && `; alike with ${alike}`}`;
-  return finding('status.workload', 'error', message, { action: podAdvice(first) });
+  return finding('status.workload', 'error', message, adviceFor(view, workload, first));
+}
+
+/** A pod that fails while others of its kind run shows a fault of its node. An add-on may have needs that only its owner knows. */
+function adviceFor(view: View, { kind, wanted, ready, addon }: WorkloadReport, pod: PodTrouble): Partial<Advice> {
+  const action = podAdvice(pod);
+  const repair = action === undefined ? undefined : { action };
+  const [host] = hostsOf(view, [pod.node]);
+  if (addon === true || pod.certain) return repair ?? {};
+  const isAlike = ready === 0 && (kind === 'Deployment' || wanted > 1);
+  if (isAlike) return repair ?? (kind === 'Deployment' ? {} : ALL_ALIKE);
+  return host !== undefined && canRebuild(view, host) ? generalRemedy(host, repair) : (repair ?? {});
 }
 
 function partOf({ name, addon }: WorkloadReport): Part {

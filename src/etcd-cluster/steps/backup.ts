@@ -235,6 +235,6 @@ async function begin(
   throw new KeelsonError(
     'kube.refused',
     `the backup did not start, because keelson could not create a Job from CronJob ${metadata.name}: ${made.message}`,
-    { action: 'Fix the cause that the message names. Then run the same command again.' },
+    { action: 'Give the backup’s pod what the message says it lacks. Then run the same command again.' },
   );
 }

@@ -20,7 +20,10 @@ export function throughOther(view: EtcdClusterView, pod: string): EtcdEndpoint {
     throw new KeelsonError(
       'etcd.not-healthy',
       `the membership of ${pod} cannot be changed, because no other member is ready`,
-      { action: 'Run keelson status, and read the logs of the other etcd pods. Then run the same command again.' },
+      {
+        action:
+          'Run keelson status, which shows why the other etcd pods are not ready. Then run the same command again.',
+      },
     );
   return memberEndpoint(view.desired.config, other.metadata.name);
 }

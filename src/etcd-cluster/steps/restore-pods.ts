@@ -125,7 +125,7 @@ export async function untilPod(
   });
   if (why !== null)
     throw new KeelsonError('kube.refused', `keelson timed out waiting for pod ${name}: ${why}`, {
-      action: `Run kubectl -n ${namespace} describe pod ${name} to see why, and fix the cause. Then run the same command again.`,
+      action: `Run kubectl -n ${namespace} describe pod ${name} to see what it lacks. Then run the same command again.`,
     });
 }
 

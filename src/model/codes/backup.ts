@@ -34,7 +34,7 @@ export const backupCodes = {
     exit: 3,
     when: 'The last keelson backup drill could not fetch, restore or read all of its backup. keelson status warns of it until a drill passes.',
     action:
-      'Run keelson backup drill -v with that backup to see all that it cannot read. Repair the cause, make a new backup, and drill that one.',
+      'Run keelson backup drill -v with that backup to see all that it cannot read. Repair or delete these objects, make a new backup, and drill that one.',
   },
   'backup.unseen': {
     exit: 5,
@@ -63,7 +63,7 @@ export const backupCodes = {
     exit: 0,
     when: 'A scheduled backup is overdue: according to spec.backup.schedule, there should be a newer successful backup.',
     action:
-      'Run journalctl -u keelson-backup on the machines of etcd to see the cause. To make a backup now, run keelson backup create --to-targets.',
+      'Run keelson backup create --to-targets, which makes a backup as the timer does, and quotes the reason if that fails.',
   },
   'backup.unscheduled': {
     exit: 5,
@@ -73,12 +73,13 @@ export const backupCodes = {
   'backup.target': {
     exit: 0,
     when: 'The last backup was made, but could not be copied to one of the backup targets.',
-    action: 'Fix the cause that the message names. The next backup will go to this target again.',
+    action: 'Make the target reachable and writable, with enough space. The next backup will go to this target again.',
   },
   'backup.failed': {
     exit: 1,
     when: 'The last attempt of a machine to make a backup has failed. Another machine may have made the backup instead. With --host: keelson cannot read the keys that the backup needs.',
-    action: 'Fix the cause that the message names. To try again now, run keelson backup create --to-targets.',
+    action:
+      'Give the machine what the message says it lacks, such as disk space or a target that answers. To try again now, run keelson backup create --to-targets.',
   },
   'backup.version': {
     exit: 5,

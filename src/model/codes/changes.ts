@@ -184,7 +184,8 @@ export const changeCodes = {
   'upgrade.kubeadm': {
     exit: 1,
     when: 'kubeadm upgrade has failed on a machine, or its preflight checks refuse the upgrade. These checks run before the first control plane stops.',
-    action: 'Fix the cause that the message names, then run the same command again: it continues where it stopped.',
+    action:
+      'Correct the setting or the machine that kubeadm names. Then run the same command again: it continues where it stopped.',
   },
   'upgrade.image': {
     exit: 1,
@@ -252,19 +253,18 @@ export const changeCodes = {
     exit: 1,
     when: 'Services stopped working on a control plane while a new image or new settings of kube-proxy rolled out. keelson has not continued.',
     action:
-      'Check the new image, and whether kube-proxy’s mode and the machine’s kernel suit the new version. Then run the same command again, and watch kubectl -n kube-system logs -l k8s-app=kube-proxy.',
+      'Check the new image, and whether kube-proxy’s mode and the machine’s kernel suit the new version. Then run the same command again.',
   },
   'upgrade.command': {
     exit: 1,
     when: 'The command of spec.upgrade.beforeBatch or spec.upgrade.onDrainedNode has failed. keelson has stopped before the next node.',
     action:
-      'Read the command’s output, and remove the cause. Then run the same keelson command again: it repeats your command.',
+      'Correct your command, or what its output names. Then run the same keelson command again: it repeats your command.',
   },
   'upgrade.not-ready': {
     exit: 1,
     when: 'A node did not become Ready after its kubelet was upgraded.',
-    action:
-      'See the kubelet’s log on that machine (journalctl -u kubelet), remove the cause, and run the same command again.',
+    action: 'Run keelson status, which quotes the reason and names the repair. Then run the same command again.',
   },
   'plan.rights-kept': {
     exit: 0,
@@ -301,7 +301,7 @@ export const changeCodes = {
     exit: 1,
     when: 'A machine did not come back in time after its reboot, or its services did not start. keelson has stopped, and has not rebooted the remaining machines.',
     action:
-      'Look at the console of the machine, and fix the cause. Then run the same command again: it continues with the remaining machines.',
+      'If the machine does not answer, look at its console. When it is back, run the same command again: it continues with the remaining machines.',
   },
   'reboot.not-applied': {
     exit: 1,

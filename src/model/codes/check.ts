@@ -208,6 +208,6 @@ export const checkCodes = {
   'check.unknown': {
     exit: 3,
     when: 'keelson could not run one of its checks, so the result of that check is unknown.',
-    action: 'Read the reason in the message and fix the cause, then run keelson check again.',
+    action: 'Restore the access or the program that the message says is lacking, then run keelson check again.',
   },
 } as const satisfies Record<string, CodeEntry>;

@@ -18,8 +18,7 @@ export const componentCodes = {
   'etcd.not-healthy': {
     exit: 1,
     when: 'The etcd members did not become healthy in time.',
-    action:
-      'Run keelson status, and read the log of the kubelet on the machine that the message names. Then run the same command again.',
+    action: 'Run keelson status, which quotes the reason and names the repair. Then run the same command again.',
   },
   'etcd.ends': {
     exit: 1,
@@ -53,8 +52,7 @@ export const componentCodes = {
   'kube.not-listening': {
     exit: 1,
     when: 'A machine can be reached, but no API server accepts connections on it.',
-    action:
-      'On that machine, read the logs of the kubelet (journalctl -u kubelet) and of the API server (/var/log/pods/kube-system_kube-apiserver-*).',
+    action: 'Run keelson status, which quotes the reason and names the repair. Then run the same command again.',
   },
   'kube.tls': {
     exit: 1,
@@ -167,7 +165,7 @@ export const componentCodes = {
     exit: 5,
     when: 'A restore of an etcd on Kubernetes needs a helper pod, which copies the backup to the volume of a member. This pod cannot run, so the restore did not start. Nothing was changed.',
     action:
-      'Fix the cause that the message names, then run the same command again. If a node is permanently lost, first run kubectl delete node NODE: the restore then skips the member on that node, and keelson apply adds it again afterwards.',
+      'Give the pod what the message says it lacks, then run the same command again. If a node is permanently lost, first run kubectl delete node NODE: the restore then skips the member on that node, and keelson apply adds it again afterwards.',
   },
   'set.ca-renewed': {
     exit: 3,
@@ -208,7 +206,7 @@ export const componentCodes = {
     exit: 1,
     when: 'kubeadm checks a machine before it changes anything, and one of these checks has failed.',
     action:
-      'Fix what the check names, then run the same command again. If the check does not matter on this machine, add its name to spec.kubeadm.ignorePreflightErrors.',
+      'Change the machine so that it passes the check, then run the same command again. If the check does not matter on this machine, add its name to spec.kubeadm.ignorePreflightErrors.',
   },
   'kubeadm.refuses': {
     exit: 1,
@@ -218,8 +216,7 @@ export const componentCodes = {
   'kube.component-down': {
     exit: 1,
     when: 'A Kubernetes component, such as the API server or kube-proxy, does not start with its new settings.',
-    action:
-      'Read its log on the machine (/var/log/pods/kube-system_*). Correct the setting in cluster.yaml, then run keelson apply again.',
+    action: 'If a new setting or image is the cause, correct it in cluster.yaml. Then run the same command again.',
   },
   'encryption.not-rewritten': {
     exit: 1,
@@ -237,7 +234,7 @@ export const componentCodes = {
     exit: 1,
     when: 'A kubelet does not start with its new settings, keeps crashing, or reports pressure with new eviction thresholds. If it ran before, keelson restores its previous configuration.',
     action:
-      'Correct what the message names, such as a field of spec.kubelet, then run keelson apply again. If somebody else has set that field, use the newest cluster.yaml and vault directory. journalctl -u kubelet on the machine shows more.',
+      'If the kubelet refuses a setting, correct it in spec.kubelet, then run keelson apply again. If somebody else has set that field, use the newest cluster.yaml and vault directory.',
   },
   'kubeadm.expired': {
     exit: 5,
@@ -248,18 +245,19 @@ export const componentCodes = {
     exit: 1,
     when: 'A kubeadm command, such as kubeadm init or kubeadm join, failed on a machine.',
     action:
-      'Read the output of kubeadm (-v shows it), and the logs of the containers that it names. Fix the cause, then run the same command again: it continues where it stopped.',
+      'Correct the setting or the machine that kubeadm names; -v shows all its output. Then run the same command again: it continues where it stopped.',
   },
   'kubeadm.component': {
     exit: 1,
     when: 'kubeadm failed because a control plane component did not start: its container exits, or its image cannot be pulled. The message quotes the last output of the container or of the kubelet.',
-    action: 'Fix the cause that the message names, then run the same command again: it continues where it stopped.',
+    action:
+      'If the component refuses a setting, correct it in cluster.yaml. Then run the same command again: it continues where it stopped.',
   },
   'node.not-ready': {
     exit: 1,
     when: 'A node has joined the cluster, but does not become Ready. The message says which of its pods cannot run, and why.',
     action:
-      'Look at these pods, and at the log of the kubelet on the machine. Then run the same command again: it continues where it stopped.',
+      'Run keelson status, which names the repair. Then run the same command again: it continues where it stopped.',
   },
   // --- a machine leaves the cluster
   'drain.budget': {
@@ -307,7 +305,7 @@ export const componentCodes = {
     exit: 1,
     when: 'A node cannot reach the Services, the DNS or the pods of its own cluster. Or the node cannot give its pods a DNS resolver. Or the API server cannot reach the node’s kubelet.',
     action:
-      'Run keelson check: it finds the usual causes on the machines. If it finds nothing, check that UDP port 8472 (flannel) is open between the machines, and look at the pods of kube-proxy, CoreDNS and the pod network.',
+      'Run keelson check: it finds the usual causes on the machines. If it finds nothing, check that UDP port 8472 (flannel) is open between the machines.',
   },
   'node.outside-dns': {
     exit: 1,
@@ -317,7 +315,7 @@ export const componentCodes = {
   'node.no-pod': {
     exit: 1,
     when: 'A node is Ready, but new pods do not start on it. Or the scheduler finds no node for them.',
-    action: 'Fix the cause that the message names. On that node, journalctl -u kubelet -u containerd shows more.',
+    action: 'Run keelson test, which tries a new pod on each node, and names the repair.',
   },
   'node.untested': {
     exit: 3,

@@ -69,7 +69,8 @@ export const machineCodes = {
   'host.command-failed': {
     exit: 1,
     when: 'A command on a machine failed.',
-    action: 'Read the output of the command (-v shows it) and fix the cause, then run keelson again.',
+    action:
+      'Correct the file, the package or the resource that the command names; -v shows all its output. Then run keelson again.',
   },
   'host.file-refused': {
     exit: 5,
@@ -122,13 +123,13 @@ export const machineCodes = {
   'step.not-settled': {
     exit: 1,
     when: 'keelson carried out a step of the plan, but the expected result did not appear in time.',
-    action: 'Look at the machine that the message names, then run the same command again.',
+    action: 'Run keelson status, which quotes the reason and names the repair. Then run the same command again.',
   },
   'service.ends': {
     exit: 1,
     when: 'containerd, haproxy, keepalived or a metrics socket does not stay up after a restart, or fails to reload. If it ran before, keelson restores its previous files.',
     action:
-      'Correct what the message names, then run the same command again. journalctl -u with the name of the service shows more on the machine.',
+      'If the service refuses a setting, correct it in cluster.yaml or in the file that the message names. Then run the same command again.',
   },
   'step.host-lost': {
     exit: 1,

@@ -34,7 +34,8 @@ export const softwareCodes = {
   'software.repository-failed': {
     exit: 1,
     when: 'apt or dnf on a machine cannot download package lists or packages from a repository that keelson needs. The message names the repository and the cause, for example a refused connection or an unknown signing key.',
-    action: 'Fix the cause that the message names, then run the same command again.',
+    action:
+      'Make the repository reachable from the machine, or correct its URL, key or proxy. Then run the same command again.',
   },
   'login.missing': {
     exit: 5,
@@ -70,7 +71,7 @@ export const softwareCodes = {
     exit: 1,
     when: 'keelson bundle create cannot download a release file, a checksum or an image: the server cannot be reached, refuses the request or does not have the file. keelson has already retried errors that may be temporary.',
     action:
-      'Fix the cause that the message names, then run the same command again: it keeps finished downloads. Behind a proxy, set HTTPS_PROXY. For a server with a certificate of your own CA, set NODE_EXTRA_CA_CERTS. To download from a mirror, use --mirror.',
+      'Make the server reachable, then run the same command again: it keeps finished downloads. Behind a proxy, set HTTPS_PROXY. For a server with a certificate of your own CA, set NODE_EXTRA_CA_CERTS. To download from a mirror, use --mirror.',
   },
   'bundle.checksum': {
     exit: 1,
@@ -98,6 +99,6 @@ export const softwareCodes = {
     exit: 1,
     when: 'keelson bundle create cannot write the files of the bundle to the output directory.',
     action:
-      'Fix the cause that the message names, or choose another directory with --out. The disk needs space for twice the size of the bundle.',
+      'Make the directory writable, or choose another directory with --out. The disk needs space for twice the size of the bundle.',
   },
 } as const satisfies Record<string, CodeEntry>;

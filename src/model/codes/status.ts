@@ -33,8 +33,7 @@ export const statusCodes = {
   'status.member-down': {
     exit: 3,
     when: 'An etcd member is not healthy, or has no vote.',
-    action:
-      'Look at the machine, and at the log of its kubelet. keelson apply repairs some causes, such as a stopped kubelet.',
+    action: 'Run keelson apply, which repairs some causes, such as a stopped kubelet.',
   },
   'status.member-unknown-health': {
     exit: 3,
@@ -77,8 +76,7 @@ export const statusCodes = {
   'status.upkeep-failed': {
     exit: 3,
     when: 'A scheduled maintenance job on a machine has failed: either the defragmentation of etcd, or the renewal of certificates.',
-    action:
-      'Run keelson apply, which does the same work. To see the cause, run journalctl -u keelson-maintenance -u keelson-renewal on the machine.',
+    action: 'Run keelson apply, which does the same work.',
   },
   'status.lock-left': {
     exit: 3,
@@ -88,7 +86,7 @@ export const statusCodes = {
   'status.alarm': {
     exit: 3,
     when: 'An etcd member reports an alarm that keelson does not know.',
-    action: 'Read the log of the member on its machine: /var/log/pods/kube-system_etcd-*.',
+    action: 'Look the alarm up in the documentation of etcd. When it no longer applies, run etcdctl alarm disarm.',
   },
   'status.no-compaction': {
     exit: 0,
@@ -170,13 +168,13 @@ export const statusCodes = {
     exit: 3,
     when: 'No API server of the cluster is ready, so nobody can read or change anything in Kubernetes.',
     action:
-      'Check etcd first with keelson status: without etcd no API server is ready. Then, on a control plane, read the log of the kubelet and /var/log/pods/kube-system_kube-apiserver-*.',
+      'Wait a few minutes, because API servers start again by themselves once etcd works. If none does, run keelson apply, which puts back their files.',
   },
   'status.api-server': {
     exit: 3,
     when: 'An API server is not ready, or nothing listens on its port.',
     action:
-      'An API server that has lost its etcd member reconnects by itself, within a few minutes after that is healthy again. Otherwise read the log of the kubelet and /var/log/pods/kube-system_kube-apiserver-* on the machine.',
+      'An API server that has lost its etcd member reconnects by itself, within a few minutes after that is healthy again. Otherwise run keelson apply.',
   },
   'status.api-server-unknown': {
     exit: 3,
@@ -194,19 +192,17 @@ export const statusCodes = {
     exit: 3,
     when: 'No machine of the load balancer has the virtual IP, or several machines have it.',
     action:
-      'Read the log of keepalived on each of these machines. If several have the virtual IP, allow VRRP (IP protocol 112) between them.',
+      'If several machines have the virtual IP, allow VRRP (IP protocol 112) between them. If none has it, run keelson apply.',
   },
   'status.load-balancer': {
     exit: 3,
     when: 'haproxy, keepalived or kube-vip does not run on a machine of the load balancer, or a node’s local load balancer does not run or lacks a control plane.',
-    action:
-      'Run keelson apply to start the service, and read its log to see why it stopped. If the service is masked, unmask it first: systemctl unmask NAME.',
+    action: 'Run keelson apply to start the service. If the service is masked, unmask it first: systemctl unmask NAME.',
   },
   'status.component': {
     exit: 3,
     when: 'The controller manager or the scheduler on a control plane has not been ready for at least two minutes. The cluster keeps working as long as the same component runs on another control plane.',
-    action:
-      'On the machine, read /var/log/pods/kube-system_kube-controller-manager-* or kube-system_kube-scheduler-*, and the log of the kubelet.',
+    action: 'Run keelson apply, which puts back the files of the component.',
   },
   'status.incomplete': {
     exit: 3,
@@ -231,7 +227,8 @@ export const statusCodes = {
   'status.node-not-ready': {
     exit: 3,
     when: 'A node is not Ready. The message gives the reason from its kubelet or from Kubernetes.',
-    action: 'Look at the machine, and at the logs of its kubelet and its container runtime.',
+    action:
+      'Repair the machine, or the cause that keelson status names first. For a node that is sick by itself, it names a repair.',
   },
   'status.node-pressure': {
     exit: 3,
@@ -242,8 +239,7 @@ export const statusCodes = {
   'status.node-condition': {
     exit: 0,
     when: 'A program such as node-problem-detector reports trouble in a condition of a node. The node may still be Ready, and get new pods.',
-    action:
-      'Run kubectl describe node NODE, and read journalctl -k on the machine. kubectl cordon NODE keeps new pods away. If a reboot helps, run keelson reboot NODE.',
+    action: 'kubectl cordon NODE keeps new pods away. If a reboot helps, run keelson reboot NODE.',
   },
   'status.disk-full': {
     exit: 0,
@@ -311,7 +307,7 @@ export const statusCodes = {
     exit: 3,
     when: 'No controller manager, or no scheduler, holds the leader lease, so this component is not active anywhere. Without a controller manager, failed pods are not replaced. Without a scheduler, new pods do not start.',
     action:
-      'On each control plane, read /var/log/pods/kube-system_kube-controller-manager-* and kube-system_kube-scheduler-*.',
+      'Wait two minutes, because the components start again by themselves once the API works. If none does, run keelson apply.',
   },
   'status.metrics-closed': {
     exit: 3,
@@ -328,7 +324,7 @@ export const statusCodes = {
     exit: 3,
     when: 'A part of the cluster is missing or not fully ready: kube-proxy, CoreDNS, the pod network, an add-on, or the ClusterRoleBinding for administrators. An add-on’s Deployment that still has a ready pod gives only a warning.',
     action:
-      'Run kubectl -n kube-system get pods -o wide, and then kubectl -n kube-system describe pod POD for each pod that is not ready.',
+      'Take back the last change of its settings, and run keelson apply. If it fails only on some nodes, run keelson test, which names the repair for each.',
   },
   'status.kubernetes-skew': {
     exit: 3,

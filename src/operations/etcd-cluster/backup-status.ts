@@ -47,7 +47,7 @@ export async function readBackupStatus(
 
 function adviceFor(config: EtcdClusterConfig): string {
   const { backup } = objectNames(config);
-  return `Fix the cause in the message, and make a new backup: kubectl -n ${config.metadata.namespace} create job --from=cronjob/${backup} ${backup}-now`;
+  return `Give the job what the message says it lacks, and make a new backup: kubectl -n ${config.metadata.namespace} create job --from=cronjob/${backup} ${backup}-now`;
 }
 
 /** Reads the record of the last backup from the first member that answers. Returns an empty string if there is no record, and null if no member answers. */

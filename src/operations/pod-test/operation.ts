@@ -1,4 +1,5 @@
 import { sortFindings } from '../../checks/finding.ts';
+import { withGeneralRemedy } from '../../checks/status/general-remedy.ts';
 import { notForwarding, outsideDns } from '../../checks/status/outside-dns.ts';
 import { networkFindings } from '../../checks/status/pod-reach.ts';
 import { joinWords } from '../../checks/text.ts';
@@ -7,6 +8,7 @@ import { type Node, nodesOf } from '../../desired/nodes.ts';
 import type { Ports } from '../../engine/types.ts';
 import { gatherPodReach, type PodReach } from '../../facts/pod-reach.ts';
 import type { View } from '../../facts/types.ts';
+import { advise } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
@@ -109,7 +111,7 @@ export async function testAfterRun(
   if (first.severity !== 'error') return note(`The pod test has not passed: ${first.message}. Run keelson test.`);
   throw new KeelsonError(first.code, `all steps are done, but ${first.message}`, {
     ...(first.host && { host: first.host }),
-    action: `${first.action}\nThen run keelson test.`,
+    ...advise`${first}\nThen run keelson test.`,
     output: findings.map(({ message }) => message).join('\n'),
   });
 }
@@ -138,7 +140,7 @@ async function testOn(
       at: ports.clock.now().toISOString(),
       passed: findings.length === 0,
       nodes: hosts.map((host) => testedNode(view, host, pods.get(host), reach)),
-      findings: sortFindings(findings, hosts),
+      findings: withGeneralRemedy(sortFindings(findings, hosts), view),
     };
   });
 }

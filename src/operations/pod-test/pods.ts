@@ -83,7 +83,7 @@ async function awaitPods(
     const listed = await listAll(kube, call, POD, { namespace: TEST_NAMESPACE, labels: `${TEST_LABEL}=${test}` });
     if (listed.is !== 'ok')
       throw new KeelsonError('kube.refused', `the test pods cannot be read: ${listed.message}`, {
-        action: 'Fix the cause that the message names, then run keelson test.',
+        action: 'Run keelson status. When the API works, run keelson test.',
       });
     pods = new Map(listed.objects.map((pod) => [(pod as PodShape).spec?.nodeName, pod]));
     const isSettled = listed.objects.every((pod) => resultOf(pod) !== null);

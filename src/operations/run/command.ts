@@ -79,7 +79,7 @@ export async function runCommand(target: Target, command: Command, request: Comm
   try {
     for (;;) {
       const planned = await reading(command.plan({ signal: job.signal, onWait: note }));
-      const plan = planOf(planned.report.result);
+      const plan = await planOrReason(planned, job);
       const before: RunReport | null = unreported;
       if (plan.steps.length === 0) await command.idle?.(planned);
       if (plan.steps.length === 0 || (before !== null && command.stopsBefore?.(planned) === true)) {
@@ -132,6 +132,12 @@ export async function previewCommand(
 
 type Job = CommandRequest &
   Required<Pick<Tells, 'note' | 'reading'>> & { target: Target; command: Command; signal: AbortSignal };
+
+/** Returns the plan. Planning has waited for what restarts, so a refusal gets the reason why that has not come back. */
+async function planOrReason({ report: { result } }: Runnable, { target, reading, signal }: Job): Promise<Plan> {
+  if (result.ok || target.explain === undefined) return planOf(result);
+  throw await reading(target.explain(refused(result.refusals), signal));
+}
 
 /** Shows the plan, and asks whether to run it. Rejects first if it cannot run. */
 async function isWanted({ report, locked, unfit }: Runnable, job: Job): Promise<boolean> {

@@ -48,7 +48,7 @@ interface OneRun {
 
 /** Runs a plan, and reports the run. If the run was not successful, rejects with the run's error after the report. */
 export async function runAndReport(
-  { name, operator }: Pick<Target, 'name' | 'operator'>,
+  { name, operator, explain }: Pick<Target, 'name' | 'operator' | 'explain'>,
   { command, run, next, more = false, before = null }: OneRun,
   signals: RunRequest['signals'],
   { event, note = () => {}, report: tellReport, running = (work) => work() }: Tells,
@@ -70,10 +70,12 @@ export async function runAndReport(
       });
     }
   });
-  const { outcome, error, writes: own }: Ended = ran === 'nothing-to-do' ? { outcome: ran } : ran;
+  const { outcome, error: bare, writes: own }: Ended = ran === 'nothing-to-do' ? { outcome: ran } : ran;
+  const error = bare && ((await explain?.(bare, signals.cancel)) ?? bare);
   const writes = together(before?.writes, own);
   const report: RunReport = {
     ...(outcome === 'nothing-to-do' ? { ...noRun, command, cluster: name, outcome } : seen.report),
+    ...(error === bare || error === undefined ? {} : { error: error.toJSON() }),
     ...(writes === undefined ? {} : { writes }),
     ...(before === null ? {} : { earlier: runsOf(before) }),
   };

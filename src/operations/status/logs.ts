@@ -10,7 +10,7 @@ import {
   kubeletExit,
   newestError,
 } from '../../diagnosis/component-cause.ts';
-import { serviceError } from '../../diagnosis/exit-reason.ts';
+import { crashReason, serviceError } from '../../diagnosis/exit-reason.ts';
 import { nodeLogsIn } from '../../diagnosis/node-logs.ts';
 import { LEADERS } from '../../facts/kube.ts';
 import type { View } from '../../facts/types.ts';
@@ -64,17 +64,20 @@ async function logsOn(
   const mayBeSlow = view.desired.members.some((one) => one.host === host) && observeEndpoint(view)?.answers === false;
   const isAsked = failing.length > 0 || exits(KUBELET) || isSilent || mayBeSlow;
   const words = nodeLogsIn(isAsked ? await read(nodeLogs(MINUTES)) : '');
+  const journalOf = async (unit: string): Promise<string[]> => (await read(serviceLog(unit, DAY_S))).trim().split('\n');
+  const ofKubelet = exits(KUBELET) ? await journalOf(KUBELET) : [];
+  const exit = crashReason(ofKubelet) ?? (kubeletExit(words) || serviceError(ofKubelet));
   const causes = new Map<Component, Cause>();
   const errors = new Map<string, string | null>([
     ['etcd', words.running.has('etcd') ? complaintOf(words, 'etcd') : null],
-    [KUBELET, exits(KUBELET) ? kubeletExit(words) : isSilent ? newestError(words.complaints) : null],
+    [KUBELET, exits(KUBELET) ? exit : isSilent ? newestError(words.complaints) : null],
   ]);
   for (const component of failing) {
     const cause = causeIn(words, host, '', [component]);
     if (cause !== null) causes.set(component, cause);
   }
   for (const unit of [CONTAINERD, HAPROXY, KEEPALIVED, LOCAL_HAPROXY].filter(exits))
-    errors.set(unit, serviceError((await read(serviceLog(unit, DAY_S))).trim().split('\n')));
+    errors.set(unit, serviceError(await journalOf(unit)));
   const slow = causes.size === 0 && words.slowSync !== undefined ? { slowSync: words.slowSync } : {};
   return { causes, ...slow, errors: new Map([...errors].flatMap(([name, said]) => (said ? [[name, said]] : []))) };
 }

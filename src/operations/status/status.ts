@@ -4,6 +4,7 @@ import { lastBackup } from '../../checks/status/backups.ts';
 import { certificatesOf } from '../../checks/status/certificates.ts';
 import { recordedClusterId, recordOf, traces } from '../../checks/status/data.ts';
 import { withDrift } from '../../checks/status/drift.ts';
+import { withGeneralRemedy } from '../../checks/status/general-remedy.ts';
 import { statusFindings, withLoad } from '../../checks/status/index.ts';
 import { observeKubernetes } from '../../checks/status/kubernetes.ts';
 import { observeEndpoint } from '../../checks/status/load-balancer.ts';
@@ -235,7 +236,7 @@ export function statusReport(
         : one,
   );
   const ranked = rankByCause(found, hosts).map((one) => withDrift(withLoad(one, view), made.result));
-  const findings = withOldFile(ranked, made.result);
+  const findings = withOldFile(withGeneralRemedy(ranked, view, made.result), made.result);
   const isWell = isHealthy(view, observed, joining) && isAllReady(kubernetes, joining);
   return {
     cluster: cluster.name,

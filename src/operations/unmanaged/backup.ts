@@ -180,7 +180,7 @@ function mustHaveControlPlane(machines: readonly MachineFiles[]): void {
   throw new KeelsonError(
     'backup.failed',
     `the backup would lack the cluster’s private keys, because keelson could not read the files of any control plane: ${planes[0]?.gaps[0]?.message}`,
-    { action: 'Fix the cause that the message names, and run the same command again.' },
+    { action: 'Make readable what the message names, and run the same command again.' },
   );
 }
 

@@ -55,7 +55,7 @@ export const backupMade = defineStep<{ after: string }, { after: string }>({
     if (late !== null)
       throw new KeelsonError('backup.failed', `the backup on ${on} did not finish within six hours`, {
         host: on,
-        action: `Run journalctl -u ${BACKUP_SERVICE} on ${on} to find the cause, and fix it. Then run keelson backup create --to-targets.`,
+        action: `Check that the backup targets answer, and run systemctl stop ${BACKUP_SERVICE} on ${on}. Then run keelson backup create --to-targets.`,
       });
   },
 });

@@ -142,7 +142,7 @@ async function rolledBack(ctx: StepContext, view: View, on: HostId, failure: Kee
   const late = await untilHealthy(ctx, view, on);
   const state = late === null ? 'is healthy again' : `is started again, but is not healthy either: ${late}`;
   return new KeelsonError('etcd.ends', `${failure.message}. ${ETCD_SERVICE} ${state}`, {
-    action: `Read why the pod did not start: journalctl -u kubelet on ${on}, and /var/log/pods. Then run the same command again.`,
+    action: `Check that the kubelet on ${on} runs, and can get etcd’s image. Then run the same command again.`,
     ...failure.details,
     host: on,
   });

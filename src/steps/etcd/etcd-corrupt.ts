@@ -39,10 +39,6 @@ export const etcdCorrupt = defineStep({
       throw new KeelsonError(
         'etcd.not-healthy',
         'no member of etcd is healthy, so keelson cannot remove corrupt members or disarm the CORRUPT alarm',
-        {
-          action:
-            'Run keelson status, and read the log of the kubelet on the machines that run etcd. Then run the same command again.',
-        },
       );
     const endpoint = clientEndpoint(desired, through);
     for (const host of corruptMembers(view) ?? []) {

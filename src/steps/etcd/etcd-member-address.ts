@@ -37,10 +37,6 @@ export const etcdMemberAddress = defineStep({
       throw new KeelsonError(
         'etcd.not-healthy',
         `no member of etcd is healthy, so keelson cannot write the new address of ${on} into etcd’s member list`,
-        {
-          action:
-            'Run keelson status, and read the log of the kubelet on each etcd machine. Then run the same command again.',
-        },
       );
     const endpoint = clientEndpoint(view.desired, through);
     const told = await ctx.etcd.memberUpdate(endpoint, entry.id, member.peerUrl, ctx.signal);

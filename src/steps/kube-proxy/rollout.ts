@@ -217,20 +217,17 @@ async function morePodsStay(site: RolloutContext, rollout: Rollout, before: numb
 async function stalled({ view, api }: RolloutContext, message: string): Promise<KeelsonError> {
   const unready = await readUnready(api);
   const name = unmanagedNodes(view).find((one) => unready.includes(one));
-  if (name === undefined) return down(message, LOOK_AT_PODS);
+  if (name === undefined) return down(message);
   return new KeelsonError('kube.component-down', `${message}; node ${name} is not Ready, and not in cluster.yaml`, {
     ...advise`${ifLeft(hostId(name))}, ${kubectl('delete', 'node', name)}, and ${run('apply')}. Otherwise bring that node back first.`,
   });
 }
-
-const LOOK_AT_PODS =
-  'Find the cause with kubectl -n kube-system describe pods -l k8s-app=kube-proxy, then run the same command again.';
 
 export function servicesBroken({ host }: RolloutContext, what: string, action?: string): KeelsonError {
   const details = { host: host.id, ...(action === undefined ? {} : { action }) };
   return new KeelsonError('upgrade.services', `Services fail on ${host.id} ${what}`, details);
 }
 
-function down(message: string, action: string): KeelsonError {
+function down(message: string, action?: string): KeelsonError {
   return new KeelsonError('kube.component-down', message, { action });
 }

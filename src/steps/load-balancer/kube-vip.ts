@@ -85,7 +85,7 @@ export const kubeVip = defineStep<Params, Params>({
       await placeFiles(ctx, view, on, [{ ...file, content: old }]);
       throw new KeelsonError('kube.component-down', `kube-vip on ${on} does not come up with its new manifest`, {
         host: on,
-        action: `To see why, read /var/log/pods/kube-system_kube-vip-* on ${on}, and the log of the kubelet there. kube-vip has its old manifest again.`,
+        action: `kube-vip has its old manifest again. Check the settings in spec.controlPlane.loadBalancer, and that ${on} can get the image. Then run the same command again.`,
       });
     }
     await placeFiles(ctx, view, on, [file]);

@@ -156,7 +156,8 @@ async function seeThrough(ctx: StepContext, view: View, on: HostId): Promise<voi
       `the new load balancer pods on ${on} do not forward requests to an API server`,
       {
         host: on,
-        action: 'Read the log of the kubelet on the machine to see why haproxy or keepalived does not start.',
+        action:
+          'Check the settings in spec.controlPlane.loadBalancer, and that the machine can get the images. Then run the same command again.',
       },
     );
 }

@@ -160,8 +160,10 @@ async function mustServe(ctx: StepContext, view: View, on: HostId): Promise<void
     return failed === undefined ? null : `its plug-in ${failed} has failed`;
   });
   if (problem === null) return;
-  throw new KeelsonError('check.runtime', `the new containerd on ${on} cannot serve the kubelet: ${problem}`, {
+  const { reason } = await containerdService.log(ctx, (STARTS_MS / 1000) * 2);
+  const said = reason === '' ? '' : `. It has logged: ${reason}`;
+  throw new KeelsonError('check.runtime', `the new containerd on ${on} cannot serve the kubelet: ${problem}${said}`, {
     host: on,
-    action: `Read journalctl -u containerd on ${on}, and correct ${paths.containerdConfig}. Then run the same command again.`,
+    action: `Correct ${paths.containerdConfig} on ${on}. Then run the same command again.`,
   });
 }

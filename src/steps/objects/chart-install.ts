@@ -66,7 +66,7 @@ export async function installChart(
   });
   if (failure !== null)
     throw new KeelsonError('kube.chart', `helm cannot install ${chart.title} as ${id}: ${mask(failure)}`, {
-      action: `Fix the cause that helm reports, in ${entry.values ?? 'the chart'} or in the cluster. Then run keelson apply again. helm history ${entry.name} -n ${entry.namespace} lists the revisions for a rollback.`,
+      action: `Correct what helm reports, in ${entry.values ?? 'the chart'} or in the cluster. Then run keelson apply again. helm history ${entry.name} -n ${entry.namespace} lists the revisions for a rollback.`,
     });
   // keelson does not wait for the pods when it first installs a pod network. They become ready only after the other nodes have joined.
   if (!release.isPodNetwork || fact?.revisions.some(({ status }) => status === 'deployed'))

@@ -28,6 +28,8 @@ import { nodeToDrain, prepareReboot, refreshView } from './prepare-reboot.ts';
 const POLL_MS = 1_000;
 /** How long a machine may still answer after the reboot command. Services may take 90 s to stop. */
 const GOES_DOWN_MS = 180_000;
+/** Most machines are back within this time, so the first signal lets their step finish. */
+const QUICK_RETURN_MS = 60_000;
 
 /** Errors that are expected while a machine shuts down, is offline, or starts its services. */
 const PASSING: ReadonlySet<ErrorCode> = new Set([
@@ -140,13 +142,27 @@ async function tell(ctx: StepContext, from: string): Promise<void> {
   }
 }
 
+/**
+ * Waits for the machine. A signal ends a wait that has become long, and the next run resumes it. A time limit does not, because nobody may be there to uncordon
+ * the node.
+ */
+function awaitReturn(ctx: StepContext, within: string, look: () => Promise<string | null>): Promise<string | null> {
+  const begin = ctx.clock.monotonicMs();
+  return waitUntil(ctx, { within, everyMs: POLL_MS, mayStop: false, tells: true }, async () => {
+    const state = await look();
+    const { aborted, reason } = ctx.idle;
+    const isSignalled = aborted && !(reason instanceof KeelsonError && reason.code === 'timeout');
+    if (state === null || !isSignalled || ctx.clock.monotonicMs() - begin < QUICK_RETURN_MS) return state;
+    throw new KeelsonError('interrupted', `interrupted while ${state}`, { cause: reason });
+  });
+}
+
 async function hasBooted(ctx: StepContext, view: View, on: HostId, from: string): Promise<void> {
   const { hostReturn } = view.desired.config.spec.timeouts;
   const begin = ctx.clock.monotonicMs();
   const goesDownMs = GOES_DOWN_MS * (ctx.patience ?? 1);
   let stays = false;
-  const wait = { within: hostReturn, everyMs: POLL_MS, mayStop: false, tells: true };
-  const late = await waitUntil(ctx, wait, async () => {
+  const late = await awaitReturn(ctx, hostReturn, async () => {
     try {
       const { bootId } = await askFact(ctx.host, machineProbe, view.desired, ctx.signal);
       if (bootId !== from) return null;
@@ -165,8 +181,7 @@ async function hasBooted(ctx: StepContext, view: View, on: HostId, from: string)
 
 async function works(ctx: StepContext, view: View, on: HostId): Promise<void> {
   const { hostReturn } = view.desired.config.spec.timeouts;
-  const wait = { within: hostReturn, everyMs: POLL_MS, mayStop: false, tells: true };
-  const late = await waitUntil(ctx, wait, async () => {
+  const late = await awaitReturn(ctx, hostReturn, async () => {
     const now = await refreshView(ctx, view, on);
     const why = notBack(now, on);
     if (why === null) return null;

@@ -62,7 +62,8 @@ export const formerKeysCleared = defineStep({
         'kube.refused',
         'the API server refused to list the ServiceAccount token Secrets, or to delete the ConfigMap kube-system/extension-apiserver-authentication',
         {
-          action: 'Check the log of the API server for the reason. Then run the same command again.',
+          action:
+            'Check that the API server is ready, and that no admission policy refuses this. Then run the same command again.',
           host: call.on,
         },
       );

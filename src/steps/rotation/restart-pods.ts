@@ -44,7 +44,7 @@ export async function deletePods(ctx: StepContext, call: KubeCall, ref: KubeRef)
       `the API server refused to delete the pods of DaemonSet ${namespace}/${name}`,
       {
         host: call.on,
-        action: `To see why, run kubectl delete pod NAME -n ${namespace} --dry-run=server for one of these pods. Fix the cause, then run the same command again.`,
+        action: `To see why, run kubectl delete pod NAME -n ${namespace} --dry-run=server for one of these pods. Lift what refuses the deletion, then run the same command again.`,
       },
     );
 }

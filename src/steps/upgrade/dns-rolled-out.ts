@@ -54,7 +54,5 @@ async function stalled(ctx: StepContext, view: View, call: KubeCall, late: strin
   const troubles = await podTroubles(ctx, view.desired, call.on, 'all');
   const trouble = troubles.find(({ pod }) => pod.startsWith('kube-system/coredns-'));
   const message = `the new CoreDNS does not come up: ${late}${trouble === undefined ? '' : `; ${trouble.why}`}`;
-  const look =
-    'Find the cause with kubectl -n kube-system describe pods -l k8s-app=kube-dns, then run the same command again.';
-  return new KeelsonError('kube.component-down', message, { action: trouble?.action ?? look });
+  return new KeelsonError('kube.component-down', message, { action: trouble?.action });
 }

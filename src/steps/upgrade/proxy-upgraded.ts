@@ -113,4 +113,4 @@ async function setImage(api: Api, image: string, before: Before): Promise<void> 
   });
 }
 
-const REPAIR_SERVICES = `Look at the pods of kube-proxy, CoreDNS and the pod network. When the Services work, run the same command again. To go on without them, first run kubectl -n kube-system annotate daemonset kube-proxy ${BEFORE}-.`;
+const REPAIR_SERVICES = `Run keelson status, which names the repair. When the Services work, run the same command again. To go on without them, first run kubectl -n kube-system annotate daemonset kube-proxy ${BEFORE}-.`;

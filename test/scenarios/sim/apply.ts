@@ -5,6 +5,7 @@ import { asKeelsonError, type KeelsonError } from '../../../src/model/errors.ts'
 import type { StepId } from '../../../src/model/ids.ts';
 import { rememberedByIdentity } from '../../../src/model/memoize.ts';
 import { type ApplyRequest, apply as applyTo } from '../../../src/operations/apply.ts';
+import type { OperationDeps } from '../../../src/operations/deps.ts';
 import { prepare } from '../../../src/operations/prepare.ts';
 import { reboot } from '../../../src/operations/reboot.ts';
 import { noRun, type RunReport } from '../../../src/operations/reports/run-report.ts';
@@ -29,6 +30,8 @@ export interface ApplyOptions {
   policy?: Policy;
   /** The cluster that is to be made; by default that of the shape. */
   subject?: Subject;
+  /** The real functions that run in place of the simulation's. */
+  deps?: Partial<OperationDeps>;
   /** `keelson apply` by default. */
   intent?: SimIntent;
   /** More flags and answers for the operation. */
@@ -70,7 +73,7 @@ export function apply(process: SimProcess, shape: Shape, options: ApplyOptions =
     ...(approved === undefined ? {} : { approved }),
     ...options.request,
   };
-  const target = targetIn(process, subject, { policy }, { reopen: leaveOutApply });
+  const target = targetIn(process, subject, { policy, ...options.deps }, { reopen: leaveOutApply });
   return reported(process, () => operate(target, intent, request));
 }
 

@@ -57,6 +57,7 @@ const simulatedMeans: OperationDeps = {
   },
   testAfterRun: async () => {},
   awaitHealthy: async () => [],
+  withKnownReason: async (_opened, error) => error,
   saveBeforeUpgrade: async () => null,
   rehearse: async () => null,
   saveBeforeReset: async () => null,

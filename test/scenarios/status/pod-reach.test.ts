@@ -188,7 +188,7 @@ it('the pod test names a broken node and one that is down, and leaves no pod', a
       { host: 'worker-2', starts: null, dns: null, otherNodes: null },
     ],
     findings: [
-      { code: 'node.network', host: 'worker-1' },
+      { code: 'node.network', host: 'worker-1', action: expect.stringContaining('keelson apply --rebuild worker-1') },
       { code: 'node.untested', host: 'worker-2' },
     ],
   });

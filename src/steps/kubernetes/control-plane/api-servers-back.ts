@@ -48,8 +48,7 @@ function formerAdvice(view: View): Advice {
   const former = leaving.flatMap(({ host, role, replaced }) => (role === 'control-plane' && !replaced ? [host] : []));
   if (former.length === 0 || [...controlPlanes.keys()].some((host) => isKnown(view, host) && !wasCleared(view, host)))
     return {
-      action:
-        'Run keelson status to see why the API servers are not ready. Fix the cause, then run the same command again.',
+      action: 'Run keelson status, which names the repair for the API servers. Then run the same command again.',
     };
   return advise`All control planes in cluster.yaml are new or were reset, and the old ones are down. ${listForNow(former)}, and ${run('apply')}. When it has succeeded, another keelson apply can remove the old ones.`;
 }

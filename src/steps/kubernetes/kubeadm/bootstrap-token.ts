@@ -52,8 +52,7 @@ export async function withBootstrapToken(
     const why = 'message' in made ? made.message : made.is;
     throw new KeelsonError('kube.refused', `the API server of ${through} refused to create a bootstrap token: ${why}`, {
       host: through,
-      action:
-        'The token is a Secret in kube-system. Fix the cause that the message names, then run the same command again.',
+      action: 'The token is a Secret in kube-system. Let the API server accept it, then run the same command again.',
     });
   }
   try {

@@ -254,7 +254,7 @@ async function othersStay(ctx: StepContext, view: View, on: HostId): Promise<voi
     );
     if (late === null) continue;
     const message = `the kubelet on ${host}, which already has the new settings, no longer reports to the API server, so keelson does not apply them to ${on}`;
-    const action = `Run journalctl -u kubelet on ${host} to see why. If a new setting is the cause, correct it in cluster.yaml. Then run keelson apply again.`;
+    const action = 'If a new setting is the cause, correct it in cluster.yaml. Then run keelson apply again.';
     throw new KeelsonError('kubelet.ends', message, { host, action });
   }
 }

@@ -41,10 +41,7 @@ export async function podsReplaced(ctx: StepContext, view: View, on: HostId): Pr
     throw new KeelsonError(
       'kube.unreachable',
       `the API server on ${on} has not become ready again after a restart of the kubelet, which also restarts the containers of its pods`,
-      {
-        host: on,
-        action: `Read the logs of kube-apiserver and the kubelet on ${on}. Then run the same command again.`,
-      },
+      { host: on },
     );
 }
 

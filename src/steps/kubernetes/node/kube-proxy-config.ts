@@ -41,8 +41,7 @@ interface Before extends Settings {
 const ADVICE = {
   rolledBack: 'Correct spec.kubeProxy in cluster.yaml, then run the same command again.',
   byHand: 'Revert the settings with kubectl -n kube-system edit configmap kube-proxy',
-  otherCause:
-    'Look at the pods of kube-proxy, CoreDNS and the pod network. When the Services work, run the same command again.',
+  otherCause: 'Run keelson status, which names the repair. When the Services work, run the same command again.',
 };
 
 /** Runs kube-proxy with the settings of spec.kubeProxy on all nodes. Its DaemonSet replaces the pods one node at a time. */

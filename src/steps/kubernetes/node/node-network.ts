@@ -61,10 +61,15 @@ export const nodeNetwork = defineStep({
     const annotations = networkSeenOn(node, machineFacts(view, on));
     const patched = await ctx.kube.mergePatch(call, ref, { metadata: { annotations } });
     if (patched.is === 'ok') return;
-    throw new KeelsonError('kube.refused', `the API server refused to annotate the node ${on}`, {
-      host: on,
-      action: 'Check that the Node exists, and read the log of the API server. Then run the same command again.',
-    });
+    throw new KeelsonError(
+      'kube.refused',
+      `the API server refused to annotate the node ${on}: ${'message' in patched ? patched.message : 'it does not exist'}`,
+      {
+        host: on,
+        action:
+          'Check that the Node exists, and that no admission policy refuses the change. Then run the same command again.',
+      },
+    );
   },
 });
 

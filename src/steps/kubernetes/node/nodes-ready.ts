@@ -146,7 +146,7 @@ const OWN_NETWORK =
   'You manage the pod network yourself (spec.network.cni.kind is none): check that it runs on this node, then run the same command again. A node is drained only when all others are Ready.';
 
 const CLOUD_CONTROLLER =
-  'Only a cloud controller manager removes that taint. List yours first in spec.addons, or name its entry in spec.cloudProvider.addon. If it runs, read its log. Then run the same command again.';
+  'Only a cloud controller manager removes that taint. List yours first in spec.addons, or name its entry in spec.cloudProvider.addon. If it runs, check its credentials for the cloud. Then run the same command again.';
 
 function notReady(view: View, waiting: readonly Waiting[], troubles: readonly PodTrouble[]): KeelsonError {
   // Persistent problems are reported first, because a missing image or a crash-looping container usually causes the other problems.
