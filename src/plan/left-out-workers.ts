@@ -2,14 +2,16 @@ import { appliedInventory } from '../facts/inventory.ts';
 import type { View } from '../facts/types.ts';
 import { advise, bringBack, run, runAgain } from '../model/advice.ts';
 import type { ErrorCode } from '../model/codes.ts';
-import type { Finding } from '../model/finding.ts';
+import { type Finding, finding } from '../model/finding.ts';
 import type { HostId } from '../model/ids.ts';
 import { rememberedByIdentity } from '../model/memoize.ts';
 import { isBootstrapped } from '../ports/vault.ts';
+import { liveNodeNamed } from '../state/cluster-view.ts';
 import { kubeletNotMounted } from '../state/etcd/missing-mount.ts';
 import { balancerShrinks, formerAddresses } from '../state/network/former-endpoint.ts';
 import { isRelocating } from '../state/network/relocation.ts';
 import { isInReboot } from '../state/nodes/reboot.ts';
+import { rebuildPhase } from '../state/nodes/rebuild.ts';
 import { whyUnusable } from '../state/nodes/unusable-machine.ts';
 import { postponedFinding, postponedWorkers } from './excluded-nodes.ts';
 import { stillRunning } from './refusals/machine-removal.ts';
@@ -65,8 +67,21 @@ export function leftOutWorkers(view: View, intent: Intent): ReadonlyMap<HostId, 
   const all = troubledWorkers(view);
   // An adoption proves that cluster.yaml describes each machine that answers.
   if (intent.kind === 'adopt') return new Map([...all].filter(([, { code }]) => code.startsWith('host.')));
+  if (intent.kind === 'apply') return new Map([...withoutRuntime(view, intent.rebuild), ...all]);
   if (intent.kind !== 'reboot') return all;
   return new Map([...all].filter(([host]) => !isInReboot(view, host) || intent.held?.includes(host) === true));
+}
+
+/** Returns the workers that are down with a containerd that cannot even list its images. No step but a rebuild can be planned for them. */
+function withoutRuntime(view: View, rebuild?: readonly HostId[]): readonly (readonly [HostId, Finding])[] {
+  return view.desired.nodes.flatMap(({ host, name, role }) => {
+    const images = view.facts.hosts.get(host)?.images;
+    if (role !== 'worker' || images?.is !== 'unknown' || liveNodeNamed(view, name)?.ready !== false) return [];
+    if (rebuild?.includes(host) === true || rebuildPhase(view, host) !== null) return [];
+    const advice = advise`${run('apply', '--rebuild', host)}.`;
+    const message = `containerd on ${host} does not work: ${images.because}`;
+    return [[host, finding('host.command-failed', 'error', message, { host, ...advice })] as const];
+  });
 }
 
 /** Returns those of {@link leftOutWorkers} that the command would otherwise work on. */

@@ -2,9 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { hostId } from '../../../src/model/ids.ts';
 import type { SimCluster } from '../../../src/testing/sim/cluster.ts';
 import type { Cut, CutForm } from '../../../src/testing/sim/gate.ts';
+import { control } from '../../../src/testing/sim/systemd.ts';
 import { apply, describeApplied } from '../sim/apply.ts';
 import { runningCluster } from '../sim/founded.ts';
-import { byHand } from '../sim/having.ts';
+import { applied, byHand, having } from '../sim/having.ts';
 import { cordoned } from '../sim/reboot.ts';
 import { type Shape, shapeOf } from '../sim/world.ts';
 
@@ -92,6 +93,18 @@ it('rebuilds a worker while a control plane is down, but no other control plane'
   await run(sim, shape, ['worker-0']);
   const isOver = !machineOf(sim, 'worker-0').files.has('/var/lib/keelson/rebuild');
   expect([isCleared(sim, 'cp-1'), isCleared(sim, 'worker-0'), isOver, sim.check()]).toEqual([false, true, true, []]);
+});
+
+it('a worker whose containerd cannot list its images blocks no other machine', async () => {
+  const shape = shapeOf('stacked-1+1', 'bundle');
+  const sim = await sick(shape, 'worker-0');
+  const worker = machineOf(sim, 'worker-0');
+  worker.fail('images', 'exit');
+  control(worker, 'stop', 'kubelet.service', 0);
+  await sim.clock.advance(120_000);
+  const subject = having(shape, { kubelet: { maxPods: 50 } });
+  expect(await applied(sim, shape, subject)).toMatch(/^host\.command-failed: containerd on worker-0 does not work/);
+  expect(machineOf(sim, 'cp-0').files.get('/var/lib/kubelet/config.yaml')?.content).toContain('maxPods: 50');
 });
 
 describe('a rebuild changes nothing', () => {
