@@ -99,7 +99,7 @@ it('a worker whose containerd cannot list its images blocks no other machine', a
   const shape = shapeOf('stacked-1+1', 'bundle');
   const sim = await sick(shape, 'worker-0');
   const worker = machineOf(sim, 'worker-0');
-  worker.fail('images', 'exit');
+  worker.fail('images', 'killed');
   control(worker, 'stop', 'kubelet.service', 0);
   await sim.clock.advance(120_000);
   const subject = having(shape, { kubelet: { maxPods: 50 } });
