@@ -93,6 +93,7 @@ const ofNodes: ManagedPaths = {
     ...staticPodComponents.flatMap((name) => [componentManifests[name], nextManifest(name)]),
     paths.nodeKubeletConfig,
     paths.kubeletFlags,
+    paths.kubeletInstanceConfig,
     paths.ownKubelet,
     paths.rebuild,
     paths.containerdReplaced,

@@ -24,6 +24,8 @@ export const paths = {
   memoryCheckpoint: '/var/lib/kubelet/memory_manager_state',
   /** The kubelet's flags on a node, which kubeadm creates. */
   kubeletFlags: '/var/lib/kubelet/kubeadm-flags.env',
+  /** The runtime's socket, which kubeadm merges into the kubelet's configuration. */
+  kubeletInstanceConfig: '/var/lib/kubelet/instance-config.yaml',
   /** The kubelet's permanent kubeconfig. `bootstrapKubeconfig` below holds a node's join token: kubeadm creates that file, and removes it after the join. */
   kubeletKubeconfig: '/etc/kubernetes/kubelet.conf',
   bootstrapKubeconfig: '/etc/kubernetes/bootstrap-kubelet.conf',

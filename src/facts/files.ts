@@ -21,6 +21,7 @@ import {
   readTexts,
 } from '../ports/commands/files/files.ts';
 import { diskSpace } from '../ports/commands/preflight/preflight.ts';
+import { isDamagedKubeletFile } from './kubelet-files.ts';
 import { mountsIn } from './mounts.ts';
 import { disksIn } from './preflight/disks.ts';
 import type { DiskFact } from './preflight/types.ts';
@@ -56,9 +57,11 @@ export const filesProbe = defineProbe<FilesFact>({
   parse: ([stat, text, list, keys, plain]) => {
     if (stat === undefined || text === undefined || list === undefined || keys === undefined)
       throw new UnreadableFact('a command that reads files on the machine returned no result');
+    // A damaged file of the kubelet has no text, like an empty one, so that nothing is concluded from it.
+    const whole = [...parsePlain(plain?.stdout ?? '')].filter(([path, one]) => !isDamagedKubeletFile(path, one));
     return {
       at: parseInspected(stat.stdout),
-      text: new Map([...parsePlain(plain?.stdout ?? ''), ...parseTexts(text.stdout)]),
+      text: new Map([...whole, ...parseTexts(text.stdout)]),
       ...listed(parseEntries(list.stdout)),
       publicKeys: new Map(lines(keys.stdout).map((line) => digested(pair(line)))),
     };

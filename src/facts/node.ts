@@ -1,9 +1,11 @@
 import { type Component, kubeconfigsOf, renewableKubeconfigs, staticPodComponents } from '../desired/components.ts';
 import { mayBeNode } from '../desired/managed.ts';
 import { nodeSysctls, ownModules } from '../desired/node-system.ts';
+import { paths } from '../desired/paths.ts';
 import type { Answer } from '../ports/answer.ts';
 import { certificatesIn, nodeState } from '../ports/commands/kubeadm/kubeadm.ts';
 import { parseTexts } from './files.ts';
+import { isDamagedKubeletFile } from './kubelet-files.ts';
 import { defineProbe, keyValues } from './probe.ts';
 import type { NodeFact } from './types.ts';
 
@@ -32,6 +34,11 @@ export function nodeIn({ stdout }: Answer, certificates?: Answer): NodeFact {
     const at = pair.indexOf('=');
     return [pair.slice(0, at), pair.slice(at + 1)];
   });
+  const outline = found.get('kubeletKubeconfig')?.join('\n');
+  const isDamaged = outline !== undefined && isDamagedKubeletFile(paths.kubeletKubeconfig, outline);
+  const [authorities = [], servers = []] = ['authority', 'serverOf'].map((key) =>
+    found.get(key)?.filter((line) => !(isDamaged && line.startsWith('kubelet|'))),
+  );
   return {
     kubeconfigs: new Set(found.get('kubeconfig')),
     kubeconfigCertificates: new Map([
@@ -41,8 +48,9 @@ export function nodeIn({ stdout }: Answer, certificates?: Answer): NodeFact {
       ]),
       ...(found.get('kubeletCertificateText') ?? []).map((lines): [string, string] => ['kubelet', pemOf(lines)]),
     ]),
-    ...authoritiesIn(found.get('authority') ?? []),
-    ...(found.has('serverOf') ? { kubeconfigServers: new Map(found.get('serverOf')?.map(divided)) } : {}),
+    ...authoritiesIn(authorities),
+    ...(servers.length > 0 && { kubeconfigServers: new Map(servers.map(divided)) }),
+    ...(isDamaged && { kubeletKubeconfigDamaged: true }),
     manifests: new Set(found.get('manifest')),
     superAdminUsers: new Set(found.get('superAdmin')),
     kubeletConfigured: found.has('kubelet'),

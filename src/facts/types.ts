@@ -221,7 +221,9 @@ export interface NodeFact {
   manifests: ReadonlySet<string>;
   /** Static pods whose manifests refer to super-admin.conf; empty when that file does not exist. */
   superAdminUsers: ReadonlySet<string>;
-  /** Whether kubeadm has written the kubelet's configuration. */
+  /** Set if kubelet.conf is not empty, and does not parse. */
+  kubeletKubeconfigDamaged?: true;
+  /** Whether kubeadm has written the kubelet's configuration. The file may have been lost since. */
   kubeletConfigured: boolean;
   /** Whether the kubelet has a signed client certificate for its node. */
   kubeletCertificate: boolean;

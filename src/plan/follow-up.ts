@@ -34,6 +34,7 @@ import { clusterKeys } from '../steps/kubernetes/control-plane/cluster-keys.ts';
 import { controlPlaneJoin } from '../steps/kubernetes/kubeadm/control-plane-join.ts';
 import { kubeadmInit } from '../steps/kubernetes/kubeadm/kubeadm-init.ts';
 import { objectsChecked } from '../steps/kubernetes/kubeadm/objects-put-back.ts';
+import { kubeletFiles } from '../steps/kubernetes/kubelet/kubelet-files.ts';
 import type { FollowUp } from '../steps/lib/types.ts';
 import { controlPlaneUpgraded } from '../steps/upgrade/control-plane-upgraded.ts';
 import { etcdPatched } from '../steps/upgrade/etcd-patch.ts';
@@ -114,8 +115,9 @@ export const leftBySteps: readonly FollowUpReason[] = [
   { after: [inventory], left: (view) => leaverMayPublish(view) && when('no control plane publishes outdated CAs') },
   { after: [inventory], left: (view) => isRestored(view) && when('the restored cluster answers') },
   { after: [inventory], left: whenBootstrapped },
-  // The settings of an object can be compared with cluster.yaml only when it exists.
+  // The settings in an object or a file can be compared with cluster.yaml only when it exists.
   { after: [objectsChecked], left: () => when('the missing objects are back') },
+  { after: [kubeletFiles], left: () => when('the kubelet’s files are back') },
   { left: (view) => renewsEtcdCa(view) && when('etcd has the new certificate of its CA') },
   { left: (view) => awaitsEtcd(view) && when('etcd answers again') },
 ];

@@ -64,6 +64,7 @@ import { workerJoin } from './kubernetes/kubeadm/worker-join.ts';
 import { kubeletCertificate } from './kubernetes/kubelet/kubelet-certificate.ts';
 import { kubeletConfig } from './kubernetes/kubelet/kubelet-config.ts';
 import { kubeletFilesClosed } from './kubernetes/kubelet/kubelet-file-modes.ts';
+import { kubeletFiles } from './kubernetes/kubelet/kubelet-files.ts';
 import { kubeletServing } from './kubernetes/kubelet/kubelet-serving.ts';
 import { nodeAddress } from './kubernetes/kubelet/node-address.ts';
 import { nodeKubeconfig } from './kubernetes/kubelet/node-kubeconfig.ts';
@@ -189,6 +190,7 @@ export const stepKinds: readonly Step[] = [
   podNetworkFile,
   kubeletCertificate,
   nodeKubeconfig,
+  kubeletFiles,
   nodeKubelet,
   nodeName,
   nodeAddress,

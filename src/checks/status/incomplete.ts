@@ -15,6 +15,7 @@ import { nameOfObject } from '../../state/control-plane/lost-objects.ts';
 import { kubeletNotMounted } from '../../state/etcd/missing-mount.ts';
 import { factIfKnown, fileExists } from '../../state/fact.ts';
 import { isKnownMachine } from '../../state/nodes/known-machine.ts';
+import { lostKubeletFiles } from '../../state/nodes/lost-kubelet-files.ts';
 import type { Symptom } from '../causes.ts';
 import { joinWords } from '../text.ts';
 import { lostData } from './data.ts';
@@ -68,11 +69,8 @@ function onMachine({ view, plan }: StatusInput, host: HostId): readonly Symptom[
 /** The programs that tell their versions. The machine is only asked whether it has the others. */
 const TOOLS = ['kubelet', 'kubeadm', 'containerd', 'runc'];
 
-function lostParts(
-  { desired, facts }: View,
-  host: HostId,
-  { signs, files = [], programs = [], timer }: Installed,
-): string[] {
+function lostParts(view: View, host: HostId, { signs, files = [], programs = [], timer }: Installed): string[] {
+  const { desired, facts } = view;
   const [present, tools] = [factIfKnown(facts, host, 'files'), factIfKnown(facts, host, 'tools')];
   if (present === undefined || signs?.some((path) => fileExists(present, path)) === false) return [];
   const absent = factIfKnown(facts, host, 'machine')?.absentPrograms ?? [];
@@ -84,7 +82,7 @@ function lostParts(
     return own ? tools.get(program)?.path !== own.install : !tools.has(program);
   };
   const lost = [
-    ...files.filter((path) => !fileExists(present, path)),
+    ...files.filter((path) => !fileExists(present, path) || lostKubeletFiles(view, host).includes(path)),
     ...programs.filter(isGone).map((program) => `the program ${program}`),
   ];
   const unit = timer === undefined ? undefined : factIfKnown(facts, host, 'units')?.get(timer);

@@ -17,6 +17,7 @@ import { notJoined } from '../../state/etcd/new-member.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import { isNetworkSeen } from '../../state/network/network-seen.ts';
 import { formerSubnet } from '../../state/network/pod-subnet.ts';
+import { hasKubeletKubeconfig } from '../../state/nodes/lost-kubelet-files.ts';
 import { machineFacts } from '../../state/nodes/reboot.ts';
 import type { Symptom } from '../causes.ts';
 import { serverFindings } from '../common/api-servers.ts';
@@ -149,10 +150,14 @@ export const kubeconfigs = ofCluster(({ view, plan }, kubernetes) =>
     // The owner of an adopted cluster may have removed admin.conf on purpose.
     const own =
       role === 'control-plane' ? [...componentKubeconfigs, ...(isAdopted(view) ? [] : (['admin'] as const))] : [];
-    const missing = ['kubelet' as const, ...own].filter((file) => !state.kubeconfigs.has(file));
+    const missing = [
+      ...(hasKubeletKubeconfig(state) ? [] : ['kubelet']),
+      ...own.filter((file) => !state.kubeconfigs.has(file)),
+    ];
     if (missing.length === 0) return [];
+    const usable = state.kubeletKubeconfigDamaged ? 'usable ' : '';
     const files = joinWords(missing.map((file) => `${file}.conf`));
-    const message = `/etc/kubernetes on ${host} has no ${files}`;
+    const message = `/etc/kubernetes on ${host} has no ${usable}${files}`;
     // A node that has lost both kubelet.conf and the kubelet's certificate must join again.
     const lost = missing.includes('kubelet') && !state.kubeletCertificate;
     const advice = lost ? generalRemedy(host) : insteadOfApply(plan);

@@ -42,7 +42,7 @@ const USUAL = [
   '/var/lib/kubelet/pki/',
   paths.nodeKubeletConfig,
   paths.kubeletFlags,
-  '/var/lib/kubelet/instance-config.yaml',
+  paths.kubeletInstanceConfig,
   '/etc/default/kubelet',
   '/etc/sysconfig/kubelet',
   paths.haproxyConfig,

@@ -31,6 +31,7 @@ import { theftRecorded } from '../../steps/rotation/theft-recorded.ts';
 import { type AddStep, type Candidate, candidateList, type StepKeys } from '../candidate.ts';
 import { theftWarnings } from '../refusals/backup.ts';
 import type { Intent } from '../types.ts';
+import { putBackKubeletFiles } from './apply/tasks/machines.ts';
 
 export type RestoreIntent = Extract<Intent, { kind: 'restore' }>;
 
@@ -110,7 +111,7 @@ function startKubelet(view: View, on: HostId, add: AddStep): StepKeys {
   const runs = factIfKnown(view.facts, on, 'units')?.get(KUBELET)?.active === 'active';
   if (runs || wasCleared(view, on) || isToJoin(view, on)) return [];
   const { topology } = view.desired.config.spec.etcd;
-  return [add(topology === 'stacked' ? nodeKubelet : kubeletService, on, [], why)];
+  return [add(topology === 'stacked' ? nodeKubelet : kubeletService, on, putBackKubeletFiles(view, on, [], add), why)];
 }
 
 /** Whether the machine is new in an external etcd. The apply that adds it may have been interrupted before it had a kubelet and certificates. */

@@ -8,8 +8,9 @@ import type { FileSpec } from '../../model/file.ts';
 import type { HostId } from '../../model/ids.ts';
 import { hasForeignKubelet } from '../adoption/adopted.ts';
 import { desiredNode, liveNodeNamed } from '../cluster-view.ts';
-import { factOf, newerThan } from '../fact.ts';
+import { factOf, newerThan, textOn } from '../fact.ts';
 import { flannelAddress } from '../network/flannel-address.ts';
+import { lostKubeletFiles } from './lost-kubelet-files.ts';
 import { recordedKubelet } from './own-kubelet.ts';
 
 const ARGUMENTS = /^(KUBELET_KUBEADM_ARGS=)"?(.*?)"?[ \t\r]*$/m;
@@ -75,7 +76,10 @@ export function runsOtherFlags(view: View, on: HostId): boolean {
   const { argv = [], startedAt = 0 } = factOf(view, on, 'units').get(KUBELET) ?? {};
   const wanted = withOwnFlags(view, on, argv);
   const isUnread = newerThan(factOf(view, on, 'files'), paths.kubeletFlags, startedAt);
-  return argv.length > 0 && (wanted.some((flag) => !argv.includes(flag)) || (isUnread && wanted.length < argv.length));
+  // A kubelet that has started while the file was lost has no address.
+  const lacksAddress = NODE_IP.test(textOn(view, on, paths.kubeletFlags) ?? '') && !NODE_IP.test(argv.join(' '));
+  const isOutdated = isUnread && (wanted.length < argv.length || lacksAddress);
+  return argv.length > 0 && (wanted.some((flag) => !argv.includes(flag)) || isOutdated);
 }
 
 const NODE_IP = /(?<=--node-ip=)[^\s,"]+/;
@@ -115,7 +119,9 @@ export function wrongNodeName(view: View, on: HostId): string | null {
   const unit = units.value.get(KUBELET);
   if (hostname === name || unit?.active !== 'active' || liveNodeNamed(view, name)?.silent !== true) return null;
   const startedWithout =
-    flagsWithNodeName(view, on) !== null || newerThan(files.value, paths.kubeletFlags, unit.startedAt);
+    flagsWithNodeName(view, on) !== null ||
+    lostKubeletFiles(view, on).includes(paths.kubeletFlags) ||
+    newerThan(files.value, paths.kubeletFlags, unit.startedAt);
   const hasFlag = unit.argv.some((arg) => arg.startsWith('--hostname-override'));
   return startedWithout && !hasFlag ? hostname : null;
 }

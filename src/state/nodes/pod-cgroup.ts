@@ -29,6 +29,8 @@ export function restartReplacesEtcd(view: View, on: HostId, kubeletConfig: strin
  */
 export function restartReplacesPods(view: View, on: HostId, kubeletConfig: string): boolean {
   if (wrongNodeName(view, on) !== null) return true;
+  // A lost configuration is put back as it was.
+  if (kubeletConfig === '') return false;
   if (factIfKnown(view.facts, on, 'etcdProcess')?.is === 'running') return restartReplacesEtcd(view, on, kubeletConfig);
   const driver = runtimesDriver(view, on);
   const next = podsCgroup(kubeletConfig, driver);

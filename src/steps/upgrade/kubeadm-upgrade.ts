@@ -59,7 +59,7 @@ export function kubeletFileChanges(view: View, on: HostId, version: string): rea
   if (presentKubeletConfig(view, on) === null)
     return [{ summary: `write ${paths.nodeKubeletConfig} from ConfigMap kube-system/kubelet-config and the patches` }];
   if (minorOf(version) < FIRST_WITH_LOCAL_SOCKET) return [];
-  const files = `/var/lib/kubelet/instance-config.yaml and ${paths.nodeKubeletConfig}`;
+  const files = `${paths.kubeletInstanceConfig} and ${paths.nodeKubeletConfig}`;
   if (minorOf(version) >= FIRST_WITHOUT_SOCKET_ANNOTATION)
     return namesSocket(view, on) ? [] : [{ summary: `write the runtime’s socket to ${files}` }];
   const isAnnotated = liveNodeNamed(view, desiredNode(view, on).name)?.annotations[SOCKET_ANNOTATION] !== undefined;

@@ -21,9 +21,22 @@ export function hasLocalSocket(kubeadm: string): boolean {
 export function kubeletConfigOf(m: SimMachine, kubeadm: string, text: string, folder: string | undefined): string {
   const files = folder === undefined ? [] : m.children(folder).toSorted();
   const patches = files.filter((path) => path.startsWith(`${folder}/kubeletconfiguration`));
-  const patched = patches.reduce<unknown>((made, path) => {
-    const patch: unknown = parse(m.files.get(path)?.content ?? '');
-    return path.includes('+json.') ? jsonPatched(made, patch) : mergePatched(made, patch);
+  return patchedKubeletConfig(
+    kubeadm,
+    text,
+    patches.map((name) => ({ name, content: m.files.get(name)?.content ?? '' })),
+  );
+}
+
+/** Does the same with the given patches, in their order. */
+export function patchedKubeletConfig(
+  kubeadm: string,
+  text: string,
+  patches: readonly { name: string; content: string }[],
+): string {
+  const patched = patches.reduce<unknown>((made, { name, content }) => {
+    const patch: unknown = parse(content);
+    return name.includes('+json.') ? jsonPatched(made, patch) : mergePatched(made, patch);
   }, parse(text));
   const written = patches.length === 0 ? text : stringify(patched);
   if (!hasLocalSocket(kubeadm)) return written;

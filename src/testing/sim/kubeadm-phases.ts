@@ -176,6 +176,15 @@ export function startKubelet(
   control(m, 'stop', 'kubelet.service', world.wallMs());
   put(at, KUBELET_CONFIG, kubeletConfigOf(m, kubeadm, config, patches?.directory), '644');
   if (hasLocalSocket(kubeadm)) put(at, INSTANCE_CONFIG, instanceConfig(), '644');
+  put(at, KUBELET_FLAGS, flagsFileOf(at, registration, registersTaints), '644');
+  control(m, 'restart', 'kubelet.service', world.wallMs());
+  world.kube.settle();
+}
+
+/** Returns the kubeadm-flags.env that the machine's kubeadm writes. */
+export function flagsFileOf(at: Place, registration: Registration, registersTaints: boolean): string {
+  const { m } = at;
+  const kubeadm = m.program('kubeadm')?.version ?? '';
   const { taints = [], kubeletExtraArgs = [] } = registration;
   const ofKubeadm = writtenFlags(kubeadm);
   const name = nameOf(at, registration);
@@ -190,9 +199,7 @@ export function startKubelet(
       ? [`--register-with-taints=${taints.map(({ key, value = '', effect }) => `${key}=${value}:${effect}`).join(',')}`]
       : []),
   ];
-  put(at, KUBELET_FLAGS, `KUBELET_KUBEADM_ARGS="${flags.join(' ')}"\n`, '644');
-  control(m, 'restart', 'kubelet.service', world.wallMs());
-  world.kube.settle();
+  return `KUBELET_KUBEADM_ARGS="${flags.join(' ')}"\n`;
 }
 
 export function mark(store: KubeStore, name: string, { taints }: Registration): void {

@@ -1,4 +1,5 @@
 import { parse } from 'yaml';
+import { isDamagedKubeletFile } from '../../facts/kubelet-files.ts';
 import { memoize } from '../../model/memoize.ts';
 import type { SimMachine } from './machine.ts';
 import { KUBELET_FLAGS, unitOf } from './systemd.ts';
@@ -41,7 +42,7 @@ interface Kubeconfig {
 }
 
 const configured = memoize((text): SimLogin => {
-  const { clusters, users } = (parse(text) ?? {}) as Kubeconfig;
+  const { clusters, users } = (isDamagedKubeletFile(KUBECONFIG, text) ? {} : parse(text)) as Kubeconfig;
   return {
     token: users?.[0].user?.token ?? '',
     nodeName: (users?.[0].name ?? '').replace(/^system:node:/, ''),

@@ -8,9 +8,10 @@ import { embeddedPatches } from '../../render/patches.ts';
 import { args, base64, fail, type Handler, ok, seconds, stdin, text } from './handler.ts';
 import { readKubeadmConfig } from './kubeadm-config.ts';
 import { besideInit } from './kubeadm-inert.ts';
+import { hasLocalSocket, instanceConfig, patchedKubeletConfig } from './kubeadm-kubelet.ts';
 import { madeByInit } from './kubeadm-objects.ts';
-import { issueLeaf, kubeconfigs, LEAVES, nameOf, PKI } from './kubeadm-phases.ts';
-import { authorityIn, KUBELET_CERTIFICATE, KUBELET_CONFIG } from './kubelet.ts';
+import { flagsFileOf, issueLeaf, kubeconfigs, LEAVES, nameOf, PKI } from './kubeadm-phases.ts';
+import { authorityIn, BOOTSTRAP, KUBECONFIG, KUBELET_CERTIFICATE, KUBELET_CONFIG } from './kubelet.ts';
 import { bridgeSysctls, type SimMachine } from './machine.ts';
 import { jsonPatched, mergePatched } from './merge-patch.ts';
 import { ofFiles } from './read-handlers.ts';
@@ -38,7 +39,10 @@ export const nodeHandlers = {
         ...KUBECONFIGS.flatMap((name) => kubeconfigLines(name, m.files.get(`/etc/kubernetes/${name}.conf`)?.content)),
         ...manifests.map((name) => `manifest=${name.replace(/\.yaml$/, '')}`),
         ...superAdmins(m, manifests).map((name) => `superAdmin=${name}`),
-        ...(m.files.has(KUBELET_CONFIG) ? ['kubelet=yes'] : []),
+        ...(m.files.get(KUBECONFIG)?.content.match(/.+/g) ?? []).map(
+          (line) => `kubeletKubeconfig=${line.replace(/(-data|token): .*/, '$1: x')}`,
+        ),
+        ...(wasConfigured(m) ? ['kubelet=yes'] : []),
         ...(m.files.has(KUBELET_CERTIFICATE)
           ? ['kubeletCertificate=yes', ...kubeletCertificateText(m)]
           : lostCertificate(m)),
@@ -236,6 +240,20 @@ export const nodeHandlers = {
     const { config } = readKubeadmConfig(stdin(c));
     if (config === null) return fail(1, 'error: no kind of that name is registered');
     if (args(c)[0] === 'kubelet') return ok(config.text('KubeletConfiguration'));
+    if (args(c)[0] === 'kubelet-files') {
+      const kubeadm = m.program('kubeadm')?.version ?? '';
+      const patches = [...stdin(c).matchAll(/^#patch (\S+) (\S+)$/gm)]
+        .map(([, name = '', data = '']) => ({ name, content: Buffer.from(data, 'base64').toString() }))
+        .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+      const registration = config.of('InitConfiguration')?.nodeRegistration ?? {};
+      return ok(
+        text([
+          `config.yaml|${base64(patchedKubeletConfig(kubeadm, config.text('KubeletConfiguration'), patches))}`,
+          ...(hasLocalSocket(kubeadm) ? [`instance-config.yaml|${base64(instanceConfig())}`] : []),
+          `kubeadm-flags.env|${base64(flagsFileOf({ m, world }, registration, false))}`,
+        ]),
+      );
+    }
     const server = config.of('ClusterConfiguration')?.controlPlaneEndpoint ?? `${urlHost(m.address)}:6443`;
     const objects = [...madeByInit(config, m, world.wallMs(), server), ...besideInit(true)];
     const patches = embeddedPatches(stdin(c)).map((patch) => parse(patch) as unknown);
@@ -276,6 +294,15 @@ function kubeconfigLines(name: string, content = ''): string[] {
     ...(cas === '' ? [] : [`authority=${name}|${btoa(cas)}`]),
     ...(server === undefined ? [] : [`serverOf=${name}|${server}`]),
   ];
+}
+
+function wasConfigured({ files }: SimMachine): boolean {
+  if (files.has(KUBELET_CONFIG)) return true;
+  // A simulated init that has not finished has the kubelet's certificate already, which a real one has not.
+  if (files.has('/etc/kubernetes/super-admin.conf')) return false;
+  const [hasCertificate, hasKubeconfig] = [files.has(KUBELET_CERTIFICATE), files.has(KUBECONFIG)];
+  const isControlPlane = files.has(`${MANIFESTS}/kube-apiserver.yaml`) && !files.has(BOOTSTRAP);
+  return isControlPlane ? hasCertificate || hasKubeconfig : hasCertificate && hasKubeconfig;
 }
 
 function lostCertificate(m: SimMachine): string[] {

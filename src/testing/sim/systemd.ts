@@ -2,6 +2,7 @@ import { requiredSysctls } from '../../config/fields/reserved-fields.ts';
 import { KUBELET_CERTIFICATE } from '../../desired/node-certificates.ts';
 import { paths } from '../../desired/paths.ts';
 import { LOCAL_HAPROXY } from '../../desired/units.ts';
+import { isDamagedKubeletFile } from '../../facts/kubelet-files.ts';
 import { tryParseCertificate } from '../../model/x509.ts';
 import type { SimMachine } from './machine.ts';
 import { runsOwnProxy } from './own-proxy.ts';
@@ -151,7 +152,9 @@ function start(machine: SimMachine, name: string, wallMs: number): void {
   const config = configOf(name, rest);
   const text = config === null ? undefined : machine.files.get(config.path)?.content;
   const kubelet = name === 'kubelet.service' ? (machine.files.get(program)?.program?.version ?? '') : undefined;
-  const refused = kubelet !== undefined && (isStranger(machine, wallMs) || isRefused(machine, kubelet, text ?? ''));
+  const isDamaged = config !== null && text !== undefined && isDamagedKubeletFile(config.path, text);
+  const refused =
+    kubelet !== undefined && (isDamaged || isStranger(machine, wallMs) || isRefused(machine, kubelet, text ?? ''));
   const reads = !refused && (config === null || (text === undefined ? !config.needed : !REFUSED.test(text)));
   // A timer or socket has no program of its own, so it can always start.
   const runs = (!name.endsWith('.service') || machine.files.has(program)) && reads && !isRejected(machine, name);

@@ -23,7 +23,7 @@ const HARMLESS: readonly (readonly [loss: RegExp, why: string])[] = [
   ],
   [/keelson-backup\.service stopped$/, 'The timer starts it again.'],
   [/_manager_state$|meta\.db$|pki\/kubelet\.(?:key|crt)$/, 'Its program makes a new one when it starts.'],
-  [/instance-config\.yaml$/, 'Only kubeadm reads it, and an upgrade writes it again.'],
+  [/instance-config\.yaml$/, 'Only kubeadm reads it, and apply writes it again.'],
   [
     /^Namespace (?:default|kube-system|kube-public|kube-node-lease)$/,
     'The API server refuses to delete it, or makes it again.',

@@ -85,8 +85,14 @@ export function kubeadmKubeconfigs(names: readonly string[], config: string, tru
   });
 }
 
-/** Prints the objects of an add-on, or the KubeletConfiguration, as `kubeadm init` would create them. It needs no API server. */
-export function kubeadmObjects(what: 'coredns' | 'kube-proxy' | 'kubelet', config: string): ReadCommand {
+/**
+ * Prints the objects of an add-on, or the KubeletConfiguration, as `kubeadm init` would create them. `kubelet-files` prints `NAME|BASE64` for each of kubeadm's
+ * files in /var/lib/kubelet. The command needs no API server.
+ */
+export function kubeadmObjects(
+  what: 'coredns' | 'kube-proxy' | 'kubelet' | 'kubelet-files',
+  config: string,
+): ReadCommand {
   const text = shellFile(import.meta.url, './kubeadm-objects.sh');
   return readCommand('kubeadm-objects', script(text, [what, embeddedPatches(config).length > 0 ? 'patched' : '']), {
     stdin: config,
@@ -135,7 +141,8 @@ export function kubeadmCertificates(names: readonly string[], config: string, ch
  * - `kubeconfig=NAME` for each kubeconfig in /etc/kubernetes
  * - `manifest=NAME` for each static pod
  * - `superAdmin=NAME` for each static pod that reads super-admin.conf
- * - `kubelet=yes` if the kubelet has its configuration
+ * - `kubeletKubeconfig=LINE` for each line of kubelet.conf, with its values masked
+ * - `kubelet=yes` if the kubelet has its configuration, or has had it
  * - `kubeletCertificate=yes` if the kubelet's certificate file exists, and `kubeletCertificateLost=yes` if it does not, and kubelet.conf names no other
  * - `kubeletCertificateText=BASE64|BASE64` with the lines of the first certificate in that file
  * - `sysctl=NAME=VALUE` for each setting in `sysctls` that the kernel has

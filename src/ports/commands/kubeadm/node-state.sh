@@ -21,7 +21,15 @@ done
 for file in /etc/kubernetes/manifests/*.yaml; do
   [ -f "$file" ] && file=${file##*/} && echo "manifest=${file%.yaml}"
 done
-[ -f /var/lib/kubelet/config.yaml ] && echo kubelet=yes
+# The values of kubelet.conf are masked, because one may be a private key. The rest shows whether the file parses.
+if [ -s /etc/kubernetes/kubelet.conf ]; then
+  LC_ALL=C awk 'NR <= 5000 {
+    name = match($0, /^[- ]*"?[a-z][-a-zA-Z]*"?:/) ? substr($0, 1, RLENGTH) : ""
+    rest = substr($0, length(name) + 1)
+    gsub(/[^] \t\r"\047#,:[{}|>-]+/, "x", rest)
+    print "kubeletKubeconfig=" name rest
+  }' /etc/kubernetes/kubelet.conf || exit 74
+fi
 
 # Prints the lines of the first certificate in the file. The file also contains the private key, so only lines between BEGIN and END CERTIFICATE are printed.
 certificate_text() {
@@ -44,6 +52,16 @@ if [ -s "$certificate" ]; then
 elif [ -s /etc/kubernetes/kubelet.conf ] && ! grep client-certificate /etc/kubernetes/kubelet.conf | grep -qvF "$certificate"; then
   echo kubeletCertificateLost=yes
 fi
+
+# A lost config.yaml does not undo a join. The kubelet has had that file if it has got a certificate, which a control plane's kubelet.conf still names when all
+# of /var/lib/kubelet is gone.
+was_configured() {
+  [ ! -f /var/lib/kubelet/config.yaml ] || return 0
+  [ ! -s "$certificate" ] || [ ! -f /etc/kubernetes/kubelet.conf ] || return 0
+  [ -f /etc/kubernetes/manifests/kube-apiserver.yaml ] && [ ! -s /etc/kubernetes/bootstrap-kubelet.conf ] || return 1
+  [ -s "$certificate" ] || grep -qsF "$certificate" /etc/kubernetes/kubelet.conf
+}
+was_configured && echo kubelet=yes
 
 # A dry run of modprobe prints nothing for a module that is loaded or built in. Some of these have no directory in /sys/module.
 for name do

@@ -33,7 +33,7 @@ make_manifests() {
   code=$?
   case $code in
     # kubeadm 1.31 writes to a directory with a random name.
-    0) [ ! -d "$folder/tmp" ] || find "$folder/tmp" -name '*.yaml' -exec mv -t "$folder" {} + || exit 74 ;;
+    0) [ ! -d "$folder/tmp" ] || find "$folder/tmp" \( -name '*.yaml' -o -name '*.env' \) -exec mv -t "$folder" {} + || exit 74 ;;
     126 | 132 | 135 | 139) exit 127 ;;
     *)
       cat "$folder/out" >&2

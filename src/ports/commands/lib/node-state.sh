@@ -39,7 +39,7 @@ is_of_program() {
     kubelet/pods | kubelet/pods-api | kubelet/pod-resources | kubelet/plugins | kubelet/plugins_registry) ;;
     kubelet/device-plugins | kubelet/pki | kubelet/checkpoints | kubelet/image_manager) ;;
     kubelet/*_manager_state | kubelet/*_pods_state | kubelet/dra_health_state | kubelet/graceful_node_shutdown_state) ;;
-    kubelet/config.yaml | kubelet/instance-config.yaml | kubelet/kubeadm-flags.env) ;;
+    kubelet/config.yaml | kubelet/instance-config.yaml | kubelet/kubeadm-flags.env | kubelet/*.damaged | kubelet/*.damaged.~*~) ;;
     # These are the logs of pods, named NAMESPACE_NAME_UID, and the links to them.
     pods/*_*_????????????????????????????????*) ;;
     containers/*_*_*.log) ;;

@@ -1,10 +1,4 @@
-import { nodeKubeletSettings } from '../../../desired/hardening.ts';
-import {
-  API_SERVER_PORT,
-  kubeadmClusterOf,
-  registrationOf,
-  withExistingEtcd,
-} from '../../../desired/kubeadm-cluster.ts';
+import { registrationOf, withExistingEtcd } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
 import { endsAgainAndAgain } from '../../../diagnosis/component-cause.ts';
 import { clientEndpoint } from '../../../facts/etcd.ts';
@@ -29,6 +23,7 @@ import { waitUntil } from '../../lib/wait.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { awaitApiServer } from '../control-plane/api-server.ts';
 import { placeOwnSettings } from '../kubelet/own-settings.ts';
+import { initSettings } from './init-settings.ts';
 import { issueBeforeKubeadm } from './issue-before-kubeadm.ts';
 import { leftByBootstrap, leftByInit } from './left-by-kubeadm.ts';
 import { readNodeLogs, runKubeadm } from './run-kubeadm.ts';
@@ -92,7 +87,7 @@ export const kubeadmInit = defineStep({
     const { config } = view.desired;
     const node = desiredNode(view, on);
     const registration = registrationOf(view.desired, node);
-    const runtime = factOf(view, on, 'runtime');
+    const settings = initSettings(view, on);
     const { spec } = config;
     // keelson gives `kubeadm init` this short-lived bootstrap token only to stop kubeadm from creating its own, which would be valid for a day. No machine uses
     // the token to join.
@@ -119,12 +114,9 @@ export const kubeadmInit = defineStep({
             ...(begun ? leftByInit(config) : []),
           ],
         },
-        advertiseAddress: node.address,
-        bindPort: spec.controlPlane?.apiServerPort ?? API_SERVER_PORT,
+        ...settings,
         bootstrapToken: { token, ttlSeconds: TOKEN_SECONDS },
-        cluster: withExistingEtcd(kubeadmClusterOf(config, view.desired)),
-        cgroupDriver: spec.runtime.cgroupDriver ?? (runtime.is === 'containerd' ? runtime.cgroupDriver : 'systemd'),
-        kubelet: nodeKubeletSettings(config),
+        cluster: withExistingEtcd(settings.cluster),
         // null means that `kubeadm init` does not install kube-proxy. This also applies when it runs again for an existing cluster (`wasEverComplete`): it would
         // overwrite kube-proxy's objects.
         kubeProxy: spec.network.withoutKubeProxy === true || wasEverComplete(view) ? null : spec.kubeProxy,

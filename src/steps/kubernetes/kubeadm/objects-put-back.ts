@@ -1,7 +1,6 @@
 import { parseAllDocuments } from 'yaml';
 import { isOfCluster } from '../../../config/fields/kubeadm-patches.ts';
-import { nodeKubeletSettings } from '../../../desired/hardening.ts';
-import { API_SERVER_PORT, kubeadmClusterOf, withExistingEtcd } from '../../../desired/kubeadm-cluster.ts';
+import { kubeadmClusterOf, withExistingEtcd } from '../../../desired/kubeadm-cluster.ts';
 import { paths } from '../../../desired/paths.ts';
 import type { Installed } from '../../../facts/kube-installed.ts';
 import type { View } from '../../../facts/types.ts';
@@ -19,12 +18,12 @@ import { withPatches } from '../../../render/patches.ts';
 import { yamlText } from '../../../render/yaml.ts';
 import { desiredNode, liveCluster } from '../../../state/cluster-view.ts';
 import { effectOf, type LostObject, lostObjects, nameOfObject } from '../../../state/control-plane/lost-objects.ts';
-import { factOf } from '../../../state/fact.ts';
 import { endpointUrl } from '../../../state/network/endpoint-change.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { type Change, defineStep } from '../../lib/types.ts';
 import { recordLastApplied } from '../../vault/last-applied-settings.ts';
 import { retryWhenApiReady } from '../control-plane/api-server.ts';
+import { initSettings } from './init-settings.ts';
 
 /** kubeadm's number of CoreDNS pods. A further plan scales them with the cluster. */
 const REPLICAS = 2;
@@ -128,21 +127,15 @@ function settingsOf(view: View): Readonly<Record<string, unknown>> {
 }
 
 function configOf(view: View, on: HostId): string {
-  const { config, criSocket, files } = view.desired;
-  const { spec } = config;
-  const [node, runtime] = [desiredNode(view, on), factOf(view, on, 'runtime')];
+  const { criSocket, files } = view.desired;
+  const node = desiredNode(view, on);
   // The node's own patches are left out, because the objects are those of all nodes.
   const patches = (files.patches[on] ?? []).filter(isOfCluster);
   const patched = patches.length > 0 && { patchesDirectory: paths.patchDirectory };
   const text = kubeadmInitConfig(
     {
       node: { nodeName: node.name, criSocket, labels: {}, kubeletExtraArgs: [], ignorePreflightErrors: [], ...patched },
-      advertiseAddress: node.address,
-      bindPort: spec.controlPlane?.apiServerPort ?? API_SERVER_PORT,
-      cluster: kubeadmClusterOf(config, view.desired),
-      cgroupDriver: spec.runtime.cgroupDriver ?? (runtime.is === 'containerd' ? runtime.cgroupDriver : 'systemd'),
-      kubelet: nodeKubeletSettings(config),
-      kubeProxy: spec.kubeProxy,
+      ...initSettings(view, on),
     },
     settingsOf(view),
   );

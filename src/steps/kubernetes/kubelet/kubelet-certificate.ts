@@ -31,7 +31,7 @@ export const kubeletCertificate = defineStep({
   title: (_params, on) => `issue the certificate of ${on}’s kubelet again`,
   reads: (_params, on) => [{ on, fact: 'files' }, { on, fact: 'units' }, { on, fact: 'node' }, 'vault'],
   judge: (_params, view, on) => {
-    const fault = faultOf(view, on);
+    const fault = certificateFault(view, on);
     if (fault === null) return { is: 'satisfied' };
     const changes = [{ summary: `issue a client certificate for the kubelet: its own ${fault}` }];
     if (!runs(view, on)) return verdictFor(changes);
@@ -74,7 +74,7 @@ function runs(view: View, on: HostId): boolean {
 }
 
 /** Returns what is wrong with the certificate of a node's kubelet; null while the certificate is valid, or when kubeadm has not created the node yet. */
-function faultOf(view: View, on: HostId): string | null {
+export function certificateFault(view: View, on: HostId): string | null {
   const node = factOf(view, on, 'node');
   if (node === null || !wasEverComplete(view) || !node.kubeletConfigured || node.kubeadmPids.length > 0) return null;
   if (hasLostKubeletCertificate(view, on)) return 'is missing';

@@ -10,14 +10,16 @@ import { kubeletServerOn } from '../../../state/adoption/holds.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { desiredNode, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
-import { isNodeGone } from '../../../state/nodes/known-machine.ts';
+import { isKnownMachine } from '../../../state/nodes/known-machine.ts';
+import { hasKubeletKubeconfig } from '../../../state/nodes/lost-kubelet-files.ts';
 import { verdictFor } from '../../lib/compare.ts';
 import { defineStep } from '../../lib/types.ts';
+import { putBack, putBackChange } from './damaged-files.ts';
 
 const PATH = paths.kubeletKubeconfig;
 
 /**
- * Recreates a node's missing kubelet.conf. kubeadm could recreate it only with another join, and refuses that join while the node is Ready. keelson can write
+ * Recreates a node's kubelet.conf that is missing, empty or damaged. kubeadm could recreate it only with another join, and refuses that join while the node is Ready. keelson can write
  * the file itself, because the kubelet's certificate is stored in a separate file, and kubelet.conf only refers to it. A worker also gets a lost ca.crt back.
  */
 export const nodeKubeconfig = defineStep({
@@ -27,12 +29,12 @@ export const nodeKubeconfig = defineStep({
   title: (_params, on) => `give the kubelet of ${on} its kubeconfig back`,
   reads: (_params, on) => [{ on, fact: 'node' }, { on, fact: 'files' }, 'kube', 'vault'],
   judge: (_params, view, on) => {
-    const verdict = verdictFor(lostFiles(view, on).map(({ path, mode }) => ({ summary: `create ${path} (${mode})` })));
+    const verdict = verdictFor(lostFiles(view, on).map((file) => putBackChange(view, on, file)));
     const isCaAlone = verdict.is === 'needed' && !kubeconfigLost(view, on);
     return isCaAlone ? { ...verdict, title: `give the kubelet of ${on} the cluster’s CA back` } : verdict;
   },
   apply: async (_params, ctx, view, on) => {
-    await ctx.host.putFiles(lostFiles(view, on), ctx.signal);
+    await putBack(ctx, view, on, lostFiles(view, on));
   },
 });
 
@@ -51,16 +53,15 @@ function caLost(view: View, on: HostId, cas: string): boolean {
 }
 
 /**
- * Whether only the kubelet's kubeconfig is missing: the kubelet has a certificate, and the node exists in the cluster, or existed until somebody deleted it.
+ * Whether only the kubelet's kubeconfig is lost: the kubelet has a certificate, and the node exists in the cluster, or did at the last apply.
  */
 export function kubeconfigLost(view: View, on: HostId): boolean {
   const state = factOf(view, on, 'node');
   if (state === null || !wasEverComplete(view) || !state.kubeletConfigured || state.kubeadmPids.length > 0)
     return false;
-  if (state.kubeconfigs.has('kubelet') || state.kubeconfigs.has('bootstrap-kubelet')) return false;
-  return (
-    state.kubeletCertificate && (liveNodeNamed(view, desiredNode(view, on).name) !== undefined || isNodeGone(view, on))
-  );
+  if (hasKubeletKubeconfig(state) || state.kubeconfigs.has('bootstrap-kubelet')) return false;
+  const isNode = liveNodeNamed(view, desiredNode(view, on).name) !== undefined || isKnownMachine(view, on);
+  return state.kubeletCertificate && isNode;
 }
 
 /** Returns a node's kubelet.conf. */

@@ -10,6 +10,7 @@ import { factIfKnown, fileExists } from '../../../../state/fact.ts';
 import { hasRepairableCertificates } from '../../../../state/keys/certificates.ts';
 import { flagsWithNodeName, hasMoved, wrongNodeName } from '../../../../state/nodes/kubelet-flags.ts';
 import { isUnreachable } from '../../../../state/nodes/leaving-machine.ts';
+import { lostKubeletFiles } from '../../../../state/nodes/lost-kubelet-files.ts';
 import { machineFacts } from '../../../../state/nodes/reboot.ts';
 import { situationOf } from '../../../../state/situation.ts';
 import { isContainerdDown, runsOtherContainerd } from '../../../../state/software/bundle-runtime.ts';
@@ -17,6 +18,7 @@ import { changeOn, hasOldKubelet, isUnfinished, workersBehind } from '../../../.
 import { etcdCertificates } from '../../../../steps/etcd/etcd-certificates.ts';
 import { concernPatches, kubeadmPatches } from '../../../../steps/kubernetes/kubeadm/kubeadm-patches.ts';
 import { kubeletCertificate } from '../../../../steps/kubernetes/kubelet/kubelet-certificate.ts';
+import { kubeletFiles } from '../../../../steps/kubernetes/kubelet/kubelet-files.ts';
 import { nodeAddress } from '../../../../steps/kubernetes/kubelet/node-address.ts';
 import { nodeKubeconfig } from '../../../../steps/kubernetes/kubelet/node-kubeconfig.ts';
 import { nodeKubelet } from '../../../../steps/kubernetes/kubelet/node-kubelet.ts';
@@ -168,7 +170,7 @@ export function prepareNode(view: View, on: HostId, begin: StepKeys, claim: Step
   const own = add(
     kubeletCertificate,
     on,
-    [...software, system, network, kubeconfig],
+    putBackKubeletFiles(view, on, [...software, system, network, kubeconfig], add),
     'a kubelet without a valid certificate exits at each start',
   );
   // On a half-upgraded node the kubelet is not started here: the old kubelet may reject the new configuration. The rest of the node's upgrade repairs it.
@@ -185,6 +187,12 @@ export function prepareNode(view: View, on: HostId, begin: StepKeys, claim: Step
   const why = 'kubeadm reads them each time that it runs';
   const patched = concernPatches(view, on) ? [add(kubeadmPatches, on, kubelet, why)] : kubelet;
   return { software, ready: writeComponentFiles(view, on, patched, add) };
+}
+
+/** Lists the step that puts back kubeadm's files for the kubelet, if the node has lost one. */
+export function putBackKubeletFiles(view: View, on: HostId, after: StepKeys, add: AddStep): StepKeys {
+  if (lostKubeletFiles(view, on).length === 0) return after;
+  return [add(kubeletFiles, on, after, 'they are missing or damaged')];
 }
 
 /**

@@ -7,6 +7,7 @@ import { nodeKubeconfig } from '../../../../steps/kubernetes/kubelet/node-kubeco
 import type { AddStep, StepKeys } from '../../../candidate.ts';
 import { keyPlacement } from '../phases/prepare-hosts.ts';
 import { controlPlaneMaintenance } from './control-plane-maintenance.ts';
+import { putBackKubeletFiles } from './machines.ts';
 
 interface Renewals {
   /** The keys of the steps that put the control planes' missing and expired certificates in place. */
@@ -22,7 +23,7 @@ export function renewals(view: View, controlPlanes: readonly Node[], after: Step
   const issued = maintenance.issue(after);
   const why = 'a kubelet needs it to start';
   const kubelets = controlPlanes.map(({ host }) =>
-    add(kubeletCertificate, host, [add(nodeKubeconfig, host, issued, why)], why),
+    add(kubeletCertificate, host, putBackKubeletFiles(view, host, [add(nodeKubeconfig, host, issued, why)], add), why),
   );
   return {
     issued: [...issued, ...kubelets],
