@@ -111,7 +111,7 @@ export const nodeCases = {
       await s.write(`${KUBERNETES}/super-admin.conf`, 'apiVersion: v1\n', '600');
       await s.write(
         `${KUBERNETES}/kubelet.conf`,
-        `clusters:\n- cluster:\n    certificate-authority-data: ${authority}\n`,
+        `clusters:\n- cluster:\n    certificate-authority-data: ${authority}\nusers: []\n`,
       );
       await s.write(API_SERVER, '# reads super-admin.conf\n', '600');
       await s.write(`${KUBERNETES}/manifests/etcd.yaml`, '# no pod\n', '600');

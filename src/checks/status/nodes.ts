@@ -15,6 +15,7 @@ import { isEtcdSystemdUnit } from '../../state/adoption/conversion.ts';
 import { liveCluster, liveNodeNamed } from '../../state/cluster-view.ts';
 import { notJoined } from '../../state/etcd/new-member.ts';
 import { factIfKnown } from '../../state/fact.ts';
+import { hasLostKubeletCertificate } from '../../state/keys/lost-kubelet-certificate.ts';
 import { isNetworkSeen } from '../../state/network/network-seen.ts';
 import { formerSubnet } from '../../state/network/pod-subnet.ts';
 import { hasKubeletKubeconfig } from '../../state/nodes/lost-kubelet-files.ts';
@@ -158,8 +159,8 @@ export const kubeconfigs = ofCluster(({ view, plan }, kubernetes) =>
     const usable = state.kubeletKubeconfigDamaged ? 'usable ' : '';
     const files = joinWords(missing.map((file) => `${file}.conf`));
     const message = `/etc/kubernetes on ${host} has no ${usable}${files}`;
-    // A node that has lost both kubelet.conf and the kubelet's certificate must join again.
-    const lost = missing.includes('kubelet') && !state.kubeletCertificate;
+    // A worker that has lost both kubelet.conf and the kubelet's certificate must join again.
+    const lost = missing.includes('kubelet') && !state.kubeletCertificate && !hasLostKubeletCertificate(view, host);
     const advice = lost ? generalRemedy(host) : insteadOfApply(plan);
     return [finding('status.kubeconfig-missing', 'error', message, { host, ...advice })];
   }),

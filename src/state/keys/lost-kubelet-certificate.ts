@@ -8,7 +8,9 @@ export function lacksKubeletCertificate(view: View, host: HostId): boolean {
   const node = factIfKnown(view.facts, host, 'node');
   if (node === undefined || node === null) return false;
   const { kubeletCertificateLost, kubeletConfigured, kubeconfigs, kubeadmPids } = node;
-  if (!kubeletCertificateLost || !kubeletConfigured) return false;
+  // A control plane may have lost kubelet.conf too. A worker then joins again, which the only control plane cannot.
+  const lacksBoth = !node.kubeletCertificate && !kubeconfigs.has('kubelet') && node.manifests.has('kube-apiserver');
+  if (!(kubeletCertificateLost || lacksBoth) || !kubeletConfigured) return false;
   return kubeadmPids.length === 0 && !kubeconfigs.has('bootstrap-kubelet');
 }
 

@@ -7,13 +7,13 @@ import { parsedFields, textAt } from '../../render/fields.ts';
 import { hasForeignKubelet } from '../adoption/adopted.ts';
 import { wasEverComplete } from '../cluster-complete.ts';
 import { factIfKnown, fileExists, textOn } from '../fact.ts';
+import { lacksKubeletCertificate } from '../keys/lost-kubelet-certificate.ts';
 
 /** Returns those of kubeadm's files in /var/lib/kubelet that are missing, empty or damaged, on a machine that has finished its join. */
 export function lostKubeletFiles(view: View, on: HostId): readonly string[] {
   const [node, files] = [factIfKnown(view.facts, on, 'node'), factIfKnown(view.facts, on, 'files')];
   if (files === undefined || node?.kubeletConfigured !== true || node.kubeadmPids.length > 0) return [];
-  const hasJoined =
-    node.kubeletCertificate || (node.kubeletCertificateLost && !node.kubeconfigs.has('bootstrap-kubelet'));
+  const hasJoined = node.kubeletCertificate || lacksKubeletCertificate(view, on);
   if (!hasJoined || !wasEverComplete(view) || hasForeignKubelet(view, on)) return [];
   const instance = hasInstanceConfig(view, on) ? [paths.kubeletInstanceConfig] : [];
   return [paths.nodeKubeletConfig, paths.kubeletFlags, ...instance].filter(

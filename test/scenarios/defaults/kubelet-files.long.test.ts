@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { paths } from '../../../src/desired/paths.ts';
 import { hostId } from '../../../src/model/ids.ts';
+import { KUBELET_CERTIFICATE } from '../../../src/testing/sim/kubelet.ts';
 import { control, unitOf } from '../../../src/testing/sim/systemd.ts';
 import { adding, cluster, README } from './cluster.ts';
 
@@ -26,7 +27,7 @@ async function damageable(text: string) {
     expect(await keelson('apply --yes')).toMatchObject({ code: 0 });
     expect(parse(files(host).get(CONFIG).content)).toMatchObject({ podPidsLimit: 4321, maxPods: 42 });
   };
-  const repairs = async (host: string, damage: Damage, then?: 'restart' | 'power cut') => {
+  const repairs = async (host: string, damage: Damage, then?: 'restart' | 'power cut', command = 'apply --yes') => {
     const machine = sim.machines.get(hostId(host)) ?? expect.unreachable();
     const read = () => {
       const { state, argv, readAtStart } = unitOf(machine, KUBELET);
@@ -43,9 +44,9 @@ async function damageable(text: string) {
     if (then === 'power cut') sim.powerOff(machine.id, 1_000);
     await sim.clock.advance(2_000);
     expect((await keelson('status')).code).toBe(3);
-    const { code, said } = await keelson('apply --yes');
+    const { code, said } = await keelson(command);
     expect(code, said).toBe(0);
-    expect(said).not.toMatch(/kubeadm (?:join|init)|etcd member|replaces the containers/);
+    expect(said).not.toMatch(/kubeadm (?:join|init)|remove .*member|replaces the containers/);
     expect(read()).toEqual(before);
     if (FILES.some((path) => path in damage)) expect(unitOf(machine, KUBELET).pid).not.toBe(pid);
     for (const [path, content] of Object.entries(damage))
@@ -57,18 +58,21 @@ async function damageable(text: string) {
 }
 
 it('apply puts back the kubelet’s files on a worker, and on one control plane of three', async () => {
-  const { configured, repairs } = await damageable(README.replace('roles: [worker]', "$&, taints: ['gpu=yes:PreferNoSchedule']"));
+  const { configured, repairs } = await damageable(
+    README.replace('roles: [worker]', "$&, taints: ['gpu=yes:PreferNoSchedule']"),
+  );
   await configured('worker-0');
   await repairs('worker-0', { [FLAGS]: 'KUBELET_KUBEADM_ARGS="--node-ip=10.' }, 'restart');
   await repairs('worker-0', { [CONFIG]: null, [KUBECONFIG]: '' }, 'restart');
   await repairs('worker-0', { [KUBECONFIG]: 'clusters:\n- cluster:\n    certificate-authority-data: LS0t' });
-  await repairs('cp-1', all(null));
-  await repairs('cp-1', { [CONFIG]: 'kind: KubeletConfiguration\nclusterDNS: [10.', [INSTANCE]: '\0\0\0' }, 'restart');
+  await repairs('cp-1', { ...all(null), [CONFIG]: 'kind: KubeletConfiguration\nclusterDNS: [10.' });
+  await repairs('cp-1', { [CONFIG]: null, [INSTANCE]: '\0\0\0' }, 'restart');
 });
 
 it('apply puts back the kubelet’s files on the only control plane, while no API server answers', async () => {
   const { configured, repairs } = await damageable(README.replace(/^.*(?:cp-[12]|controlPlane:).*\n/gm, ''));
   await configured('cp-0');
   expect(await repairs('cp-0', { ...all(''), [KUBECONFIG]: '' }, 'power cut')).toContain('an API server is ready');
-  await repairs('cp-0', { ...all(null), '/var/lib/kubelet/pki/kubelet-client-current.pem': null }, 'power cut');
+  await repairs('cp-0', { ...all(null), [KUBECONFIG]: '', [KUBELET_CERTIFICATE]: null }, 'power cut');
+  await repairs('cp-0', { [CONFIG]: null, [KUBECONFIG]: 'users: [' }, 'power cut', 'apply --yes --rebuild cp-0');
 });

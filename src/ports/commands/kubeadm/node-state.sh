@@ -53,13 +53,15 @@ elif [ -s /etc/kubernetes/kubelet.conf ] && ! grep client-certificate /etc/kuber
   echo kubeletCertificateLost=yes
 fi
 
-# A lost config.yaml does not undo a join. The kubelet has had that file if it has got a certificate, which a control plane's kubelet.conf still names when all
-# of /var/lib/kubelet is gone.
+# A lost config.yaml does not undo a join. The kubelet has had that file if it has got a certificate. If a control plane has lost that too, its kubelet.conf
+# tells: an unfinished init has the certificate inside that file, and an unfinished join has no such file.
 was_configured() {
   [ ! -f /var/lib/kubelet/config.yaml ] || return 0
   [ ! -s "$certificate" ] || [ ! -f /etc/kubernetes/kubelet.conf ] || return 0
   [ -f /etc/kubernetes/manifests/kube-apiserver.yaml ] && [ ! -s /etc/kubernetes/bootstrap-kubelet.conf ] || return 1
-  [ -s "$certificate" ] || grep -qsF "$certificate" /etc/kubernetes/kubelet.conf
+  [ ! -s "$certificate" ] || return 0
+  grep -qs client-certificate-data /etc/kubernetes/kubelet.conf
+  [ $? -eq 1 ]
 }
 was_configured && echo kubelet=yes
 

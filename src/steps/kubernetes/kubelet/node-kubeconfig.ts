@@ -10,6 +10,7 @@ import { kubeletServerOn } from '../../../state/adoption/holds.ts';
 import { wasEverComplete } from '../../../state/cluster-complete.ts';
 import { desiredNode, liveNodeNamed } from '../../../state/cluster-view.ts';
 import { factOf, fileExists } from '../../../state/fact.ts';
+import { hasLostKubeletCertificate } from '../../../state/keys/lost-kubelet-certificate.ts';
 import { isKnownMachine } from '../../../state/nodes/known-machine.ts';
 import { hasKubeletKubeconfig } from '../../../state/nodes/lost-kubelet-files.ts';
 import { verdictFor } from '../../lib/compare.ts';
@@ -53,7 +54,7 @@ function caLost(view: View, on: HostId, cas: string): boolean {
 }
 
 /**
- * Whether only the kubelet's kubeconfig is lost: the kubelet has a certificate, and the node exists in the cluster, or did at the last apply.
+ * Whether the kubelet's kubeconfig is to be put back: the kubelet has a certificate or gets one, and the node exists in the cluster, or did at the last apply.
  */
 export function kubeconfigLost(view: View, on: HostId): boolean {
   const state = factOf(view, on, 'node');
@@ -61,7 +62,7 @@ export function kubeconfigLost(view: View, on: HostId): boolean {
     return false;
   if (hasKubeletKubeconfig(state) || state.kubeconfigs.has('bootstrap-kubelet')) return false;
   const isNode = liveNodeNamed(view, desiredNode(view, on).name) !== undefined || isKnownMachine(view, on);
-  return state.kubeletCertificate && isNode;
+  return state.kubeletCertificate ? isNode : hasLostKubeletCertificate(view, on);
 }
 
 /** Returns a node's kubelet.conf. */
