@@ -115,7 +115,10 @@ export function installedFiles(role: 'control-plane' | 'worker'): FilesFact {
   const files = role === 'worker' ? filesFact() : controlPlaneLeaves();
   const keys = [...clusterKeyFiles.flatMap((pair) => [pair.public, pair.key]), etcdCa.keyPath];
   const more = [paths.nodeKubeletConfig, paths.kubeletFlags, paths.kubernetesCa, ...(role === 'worker' ? [] : keys)];
-  return { ...files, at: new Map([...files.at, ...more.map((path) => [path, file()] as const)]) };
+  const text = new Map(files.text)
+    .set(paths.nodeKubeletConfig, 'kind: KubeletConfiguration\n')
+    .set(paths.kubeletFlags, 'KUBELET_KUBEADM_ARGS=""\n');
+  return { ...files, text, at: new Map([...files.at, ...more.map((path) => [path, file()] as const)]) };
 }
 
 type Facts = NonNullable<Scene['facts']>;
