@@ -92,6 +92,7 @@ export const vaultCalls: Calls<Vault> = {
   forgetHostKeys: 'writes',
   reseal: 'writes',
   recordChange: 'writes',
+  recordDestroyed: 'writes',
   saveRemovals: 'writes',
   recordDrill: 'writes',
   recordRehearsal: 'writes',

@@ -1,12 +1,14 @@
 import type { HostId } from './ids.ts';
 import { commandText } from './shell-word.ts';
+import { joinWords } from './text.ts';
 
-/** A move is one thing that a user does: a keelson command, an edit of cluster.yaml, or an action on a machine. `called` stands for the machine in the text. */
+/** A move is one thing that a user does: a keelson command, an edit of cluster.yaml, or an action on a machine. `called` stands for the machine in the text, and `others` get the same treatment. */
 export type Move =
   | { is: 'run'; args: readonly string[] }
-  | { is: 'run-again' }
-  | { is: 'remove-host'; host: HostId; called: string }
-  | { is: 'put-host-back'; host: HostId }
+  /** `flags` are added to the command that has failed, or to the last restore. */
+  | { is: 'run-again' | 'restore-again'; flags?: readonly string[] }
+  | { is: 'remove-host'; host: HostId; called: string; others?: readonly HostId[] }
+  | { is: 'put-host-back'; host: HostId; others?: readonly HostId[] }
   /** The machines are listed again only until the command after this move has succeeded. */
   | { is: 'list-for-now'; hosts: readonly HostId[] }
   | { is: 'add-member' }
@@ -14,8 +16,9 @@ export type Move =
   | { is: 'revert'; field: string; to?: string }
   | { is: 'kubectl'; args: readonly string[] }
   | { is: 'bring-back'; host: HostId; called: string }
+  | { is: 'bring-all-back'; hosts: readonly HostId[] }
   | { is: 'replace-machine'; host: HostId }
-  | { is: 'switch-off'; host: HostId }
+  | { is: 'switch-off'; host: HostId; others?: readonly HostId[] }
   | { is: 'mount'; host: HostId; path: string }
   | { is: 'make-writable'; host: HostId }
   | { is: 'install-keelson'; version: string }
@@ -24,7 +27,7 @@ export type Move =
 
 /** A condition is something that keelson cannot see, but a user can find out. */
 export type Condition =
-  | { is: 'permanently-lost'; host: HostId }
+  | { is: 'permanently-lost'; host: HostId; others?: readonly HostId[] }
   | { is: 'reinstalled'; host: HostId }
   | { is: 'has-left'; host: HostId }
   | { is: 'disk-lost'; host: HostId };
@@ -49,8 +52,20 @@ function withRemedies(action: string, remedies: readonly Remedy[]): Advice {
 
 export const run = (...args: readonly string[]): Move => ({ is: 'run', args });
 export const runAgain: Move = { is: 'run-again' };
-export const removeHost = (host: HostId, called: string = host): Move => ({ is: 'remove-host', host, called });
-export const putHostBack = (host: HostId): Move => ({ is: 'put-host-back', host });
+export const runAgainWith = (flags: readonly string[]): Move => ({ is: 'run-again', flags });
+export const restoreAgain = (flags: readonly string[]): Move => ({ is: 'restore-again', flags });
+const andOthers = (others: readonly HostId[]) => (others.length === 0 ? {} : { others });
+export const removeHost = (host: HostId, called: string = host, others: readonly HostId[] = []): Move => ({
+  is: 'remove-host',
+  host,
+  called,
+  ...andOthers(others),
+});
+export const putHostBack = (host: HostId, others: readonly HostId[] = []): Move => ({
+  is: 'put-host-back',
+  host,
+  ...andOthers(others),
+});
 export const listForNow = (hosts: readonly HostId[]): Move => ({ is: 'list-for-now', hosts });
 export const addMember: Move = { is: 'add-member' };
 export const getNewestFile: Move = { is: 'get-newest-file' };
@@ -58,7 +73,12 @@ export const revert = (field: string, to?: string): Move => ({ is: 'revert', fie
 export const kubectl = (...args: readonly string[]): Move => ({ is: 'kubectl', args });
 export const replaceMachine = (host: HostId): Move => ({ is: 'replace-machine', host });
 export const bringBack = (host: HostId, called: string = host): Move => ({ is: 'bring-back', host, called });
-export const switchOff = (host: HostId): Move => ({ is: 'switch-off', host });
+export const bringAllBack = (hosts: readonly HostId[]): Move => ({ is: 'bring-all-back', hosts });
+export const switchOff = (host: HostId, others: readonly HostId[] = []): Move => ({
+  is: 'switch-off',
+  host,
+  ...andOthers(others),
+});
 export const mount = (host: HostId, path: string): Move => ({ is: 'mount', host, path });
 export const makeWritable = (host: HostId): Move => ({ is: 'make-writable', host });
 export const installKeelson = (version: string): Move => ({ is: 'install-keelson', version });
@@ -66,20 +86,32 @@ export const copyPresentBundle = (to: string): Move => ({ is: 'copy-present-bund
 export const runOn = (host: HostId, command: string): Move => ({ is: 'shell', host, command });
 
 export const ifLost = (host: HostId): Condition => ({ is: 'permanently-lost', host });
+export const ifAllLost = ([host, ...others]: readonly HostId[]): Condition => ({
+  is: 'permanently-lost',
+  host: host as HostId,
+  ...andOthers(others),
+});
 export const ifReinstalled = (host: HostId): Condition => ({ is: 'reinstalled', host });
 export const ifLeft = (host: HostId): Condition => ({ is: 'has-left', host });
 export const ifDiskLost = (host: HostId): Condition => ({ is: 'disk-lost', host });
+
+const namesOf = ({ host, others = [] }: { host: HostId; others?: readonly HostId[] }): string =>
+  joinWords([host, ...others]);
+const withFlags = (flags: readonly string[] = []): string =>
+  flags.length === 0 ? '' : ` with ${commandText(...flags)}`;
 
 export function wordsFor(part: Move | Condition): string {
   switch (part.is) {
     case 'run':
       return `run ${commandText('keelson', ...part.args)}`;
     case 'run-again':
-      return 'run the same command again';
+      return `run the same command again${withFlags(part.flags)}`;
+    case 'restore-again':
+      return `run the same keelson restore again${withFlags(part.flags)}`;
     case 'remove-host':
       return `remove ${part.called} from cluster.yaml`;
     case 'put-host-back':
-      return `put ${part.host} back into cluster.yaml`;
+      return `put ${namesOf(part)} back into cluster.yaml`;
     case 'list-for-now':
       return `put ${part.hosts.join(', ')} back into cluster.yaml`;
     case 'add-member':
@@ -96,8 +128,10 @@ export function wordsFor(part: Move | Condition): string {
       return `put another machine in the place of ${part.host}`;
     case 'bring-back':
       return `bring ${part.called} back`;
+    case 'bring-all-back':
+      return `bring back ${joinWords(part.hosts)}`;
     case 'switch-off':
-      return `switch ${part.host} off`;
+      return `switch ${namesOf(part)} off`;
     case 'mount':
       return `mount ${part.path} on ${part.host}`;
     case 'make-writable':
@@ -109,7 +143,7 @@ export function wordsFor(part: Move | Condition): string {
     case 'shell':
       return `run ${part.command} on ${part.host}`;
     case 'permanently-lost':
-      return `if ${part.host} is permanently lost`;
+      return `if ${namesOf(part)} ${part.others === undefined ? 'is' : 'are'} permanently lost`;
     case 'reinstalled':
       return `if ${part.host} was reinstalled or replaced`;
     case 'has-left':

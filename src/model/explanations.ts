@@ -145,8 +145,8 @@ export const explanations: Partial<Record<ErrorCode, readonly string[]>> = {
   'status.quorum-lost': [
     'etcd takes no writes, so Kubernetes changes nothing: running pods keep running, but no pod is started or moved. No confirmed write is lost as long as a majority of the data directories exists.',
     'Bring the machines back with their disks, in any order. Two of three members are enough, and they continue by themselves.',
-    'Do not remove members, and do not start a member with an empty disk: both can lose confirmed writes. If a majority never comes back, restore the latest backup (first command). If you have no backup, restore the data of a member that still has it (second command). Keep every data directory until the cluster works again.',
-    '    keelson restore latest\n    keelson restore --from-member',
+    'Do not remove members, and do not start a member with an empty disk: both can lose confirmed writes. If a majority never comes back, go on from a member that still has data (first command). Restore a backup only if none has any, because that loses all later writes (second command). Keep every data directory until the cluster works again.',
+    '    keelson restore --from-member\n    keelson restore latest',
   ],
   'status.no-leader': [
     'An election takes one or two seconds. If it does not end, the peer port (2380) is closed in one direction, or a disk or a CPU is so slow that heartbeats arrive late. On each machine of etcd:',

@@ -138,6 +138,8 @@ export interface InventoryHost {
   ssh?: InventoryLogin;
   /** Set when this machine is permanently gone, and another machine will take over its name and role. */
   replaced?: true;
+  /** Set when a restore was told that this machine never comes back. It then counts in no majority. */
+  destroyed?: true;
   /** The machine's old addresses, the latest first. Set only until a relocation is complete. */
   movedFrom?: readonly string[];
 }
@@ -216,6 +218,16 @@ export function recordedHosts({ inventory, joining = [] }: RecordedMachines): re
     host.replaced === true ? joining.find(({ name }) => name === host.name) : undefined;
   const added = joining.filter(({ name }) => !applied.some((host) => host.name === name));
   return [...applied.map((host) => successorOf(host) ?? host), ...added];
+}
+
+/** Returns the machines that were named with `--destroyed`, unless another machine has the name by now. */
+export function destroyedHosts(recorded: RecordedMachines): readonly HostId[] {
+  return recordedHosts(recorded).flatMap(({ name, destroyed, replaced }) => (destroyed && !replaced ? [name] : []));
+}
+
+/** Returns the records with these machines marked as destroyed. */
+export function withDestroyed(hosts: readonly InventoryHost[], names: readonly HostId[]): readonly InventoryHost[] {
+  return hosts.map((host) => (names.includes(host.name) ? { ...host, destroyed: true } : host));
 }
 
 /** A change of the age recipients who can decrypt the vault, as public keys. */
@@ -416,6 +428,8 @@ export interface Vault {
   readonly reseal: () => Promise<void>;
   /** Records that this version of keelson changes the cluster. Writes nothing if the vault says so already, or is absent or sealed. */
   readonly recordChange: () => Promise<void>;
+  /** Marks these machines as destroyed, in the inventory and among those that are joining. */
+  readonly recordDestroyed: (names: readonly HostId[]) => Promise<void>;
   /** Replaces the record of removed people. */
   readonly saveRemovals: (removals: readonly Removal[]) => Promise<void>;
   /** Replaces the record of the last drill. */

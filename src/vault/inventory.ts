@@ -1,4 +1,5 @@
-import { type Inventory, type InventoryHost, recordedHosts } from '../ports/vault.ts';
+import type { HostId } from '../model/ids.ts';
+import { destroyedHosts, type Inventory, type InventoryHost, recordedHosts } from '../ports/vault.ts';
 import { readOptional, realFileSystem } from './files.ts';
 import { vaultPaths } from './open.ts';
 import { decodeInventory, decodeJoining } from './records.ts';
@@ -20,4 +21,9 @@ export async function readMachines(folder: string): Promise<readonly InventoryHo
     ...(inventory === null ? {} : { inventory }),
     ...(text === null ? {} : { joining: decodeJoining(text, joining) }),
   });
+}
+
+/** Reads the machines that were named with `--destroyed`, without decrypting the vault. */
+export async function readDestroyed(folder: string): Promise<readonly HostId[]> {
+  return destroyedHosts({ joining: await readMachines(folder) });
 }

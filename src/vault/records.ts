@@ -41,8 +41,14 @@ const WITH_DEFAULTS = 5;
 const MOVING = 2;
 /** The format version of inventory.json during the trial of an upgrade. An older keelson would take the trial for an upgrade. */
 const IN_TRIAL = 3;
+/** The format version of inventory.json and joining.json with a destroyed machine. An older keelson would ask for its return. */
+const WITH_DESTROYED = 4;
 /** The newest format version of each kind of file that has more than one. */
-const NEWEST: Readonly<Record<string, number>> = { cluster: WITH_DEFAULTS, inventory: IN_TRIAL, joining: MOVING };
+const NEWEST: Readonly<Record<string, number>> = {
+  cluster: WITH_DEFAULTS,
+  inventory: WITH_DESTROYED,
+  joining: WITH_DESTROYED,
+};
 
 const time = z.iso.datetime();
 
@@ -132,6 +138,7 @@ const hostSchema = z.strictObject({
   roles: z.array(z.string()),
   ssh: loginSchema.exactOptional(),
   replaced: z.literal(true).exactOptional(),
+  destroyed: z.literal(true).exactOptional(),
   movedFrom: z.array(z.string()).exactOptional(),
 });
 
@@ -178,11 +185,12 @@ export function decodeIdentity(text: Secret, where: string): ClusterIdentity {
 }
 
 export function encodeInventory(inventory: Inventory): string {
-  const version = inventory.trial === undefined ? versionOfHosts(inventory.hosts) : IN_TRIAL;
+  const version = Math.max(versionOfHosts(inventory.hosts), inventory.trial === undefined ? VERSION : IN_TRIAL);
   return encode('inventory', inventorySchema.parse(inventory), version);
 }
 
 function versionOfHosts(hosts: readonly InventoryHost[]): number {
+  if (hosts.some(({ destroyed }) => destroyed)) return WITH_DESTROYED;
   return hosts.some(({ movedFrom }) => movedFrom !== undefined) ? MOVING : VERSION;
 }
 

@@ -23,6 +23,7 @@ import type { CertificatePair } from '../ports/issuer.ts';
 import type { ClusterIdentity, Inventory } from '../ports/vault.ts';
 import { type Applied, inventoryOf } from '../testing/views/inventory.ts';
 import { type FileSystem, realFileSystem } from './files.ts';
+import { readDestroyed } from './inventory.ts';
 import { createVault, type VaultOptions } from './vault.ts';
 
 const clock: Clock = {
@@ -464,10 +465,18 @@ describe('damage', () => {
     expect(await made.read()).toMatchObject({ joining: hosts });
   });
 
+  it('marks a destroyed machine, in a format that an older keelson refuses', async () => {
+    const made = await filled();
+    const [first] = inventory().hosts.map(({ name }) => name);
+    await made.recordDestroyed(first === undefined ? [] : [first]);
+    expect(JSON.parse(readFileSync(file('inventory.json'), 'utf8')).version).toBe(4);
+    expect(await readDestroyed(file('.'))).toEqual([first]);
+  });
+
   it('is told from a newer version', async () => {
     const made = await filled();
     const text = readFileSync(file('inventory.json'), 'utf8');
-    writeFileSync(file('inventory.json'), text.replace('"version": 1', '"version": 4'));
+    writeFileSync(file('inventory.json'), text.replace('"version": 1', '"version": 5'));
     await expect(made.read()).rejects.toMatchObject({ code: 'vault.version' });
     writeFileSync(file('inventory.json'), text.replace('"version": 1', '"version": 0'));
     await expect(made.read()).rejects.toMatchObject({ code: 'vault.unreadable' });

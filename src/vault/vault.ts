@@ -26,6 +26,7 @@ import {
   type Vault,
   type VaultCreated,
   type VaultState,
+  withDestroyed,
 } from '../ports/vault.ts';
 import type { VaultCache } from '../ports/vault-versions.ts';
 import { encodeApplies, withAppliedHere, writeAppliedHere } from './applies.ts';
@@ -309,6 +310,16 @@ export function createVault(options: VaultOptions): Vault & { readonly cache: Va
       const vault = await context.open();
       if (vault.is === 'open' && vault.changedBy !== KEELSON_VERSION) await change(() => writeChangedBy(context));
     },
+    recordDestroyed: (names) =>
+      change(async ({ inventory, joining }) => {
+        if (inventory !== null)
+          await writeAtomic(
+            fs,
+            paths.inventory,
+            encodeInventory({ ...inventory, hosts: withDestroyed(inventory.hosts, names) }),
+          );
+        if (joining.length > 0) await writeAtomic(fs, paths.joining, encodeJoining(withDestroyed(joining, names)));
+      }),
     saveRemovals: (removals) => change((vault) => saveRemovals(context, vault, removals)),
     recordDrill: (drill) =>
       change(({ identity }) => writeAtomic(fs, paths.drill, encodeDrill(drill, identity.clusterUid))),

@@ -1,4 +1,5 @@
 import type { NarrowLink } from '../../facts/member-links.ts';
+import type { Advice } from '../../model/advice.ts';
 import { type Finding, finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
@@ -13,10 +14,10 @@ export interface Heard {
   quorum: { voters: number; healthy: number; held: boolean | null };
   peerPort: number;
   /** The next step while etcd has no quorum. */
-  withoutQuorum: string;
+  withoutQuorum: Advice;
 }
 
-export function silentMembers({ members }: Pick<Heard, 'members'>): HostId[] {
+function silentMembers({ members }: Pick<Heard, 'members'>): HostId[] {
   return members.flatMap(({ host, answers }) => (answers ? [] : [host]));
 }
 
@@ -45,7 +46,8 @@ export function memberDown(heard: Heard, host: HostId, { why, action, complaint,
     return down(action, `member ${host} is not healthy: ${why}${quoted}`);
   const silent = silentMembers(heard);
   // This member only waits for the others.
-  if (!heard.quorum.held && silent.length > 0) return { ...down(heard.withoutQuorum), part: 'sight', on: silent };
+  if (!heard.quorum.held && silent.length > 0)
+    return { ...down(undefined), ...heard.withoutQuorum, part: 'sight', on: silent };
   const peers = `Check the network and the firewalls between the members: each must reach the others on TCP port ${heard.peerPort}.`;
   if (complaint) return down(peers, `etcd on ${host} cannot reach its peers: ${sanitizedLine(complaint)}`);
   const isCutOff = heard.quorum.held === true;
@@ -59,7 +61,7 @@ export function quorumFindings(heard: Heard): readonly Symptom[] {
   return [{ ...noQuorum(heard), on: heard.members.flatMap(({ host, healthy }) => (healthy ? [] : [host])) }];
 }
 
-function noQuorum({ members, quorum, withoutQuorum: action }: Heard): Symptom {
+function noQuorum({ members, quorum, withoutQuorum }: Heard): Symptom {
   const silent = silentMembers({ members });
   const leaderless = members.flatMap(({ host, isLeaderless }) => (isLeaderless ? [host] : []));
   if (quorum.held === null) {
@@ -67,14 +69,14 @@ function noQuorum({ members, quorum, withoutQuorum: action }: Heard): Symptom {
     if (leaderless.length === 0)
       return finding('status.out-of-reach', 'error', `${away}: cannot tell whether etcd takes writes`);
     const message = `${away}, and ${joinWords(leaderless)} ${leaderless.length === 1 ? 'sees' : 'see'} no leader: etcd probably takes no writes`;
-    return { ...finding('status.out-of-reach', 'error', message, { action }), part: 'quorum' };
+    return { ...finding('status.out-of-reach', 'error', message, withoutQuorum), part: 'quorum' };
   }
   const [answering, needed] = [members.length - silent.length, quorumOf(quorum.voters)];
   const voters = plural(quorum.voters, 'voter');
   if (answering >= needed && leaderless.length > 0)
     return finding('status.no-leader', 'error', `${answering} of ${voters} answer, but have no leader`);
   const message = `the quorum is lost: ${quorum.healthy} of ${voters} healthy, ${needed} needed`;
-  return finding('status.quorum-lost', 'error', message, { action });
+  return finding('status.quorum-lost', 'error', message, withoutQuorum);
 }
 
 export function splitFindings(all: readonly Answered[]): readonly Finding[] {

@@ -76,7 +76,9 @@ export function etcd(survey: Survey): Answer {
       held: up.length > 0 || survey.api.is === 'known' || (isLost ? false : null),
     },
     peerPort: parseHostPorts(listedMembers(survey)[0]?.peerUrls[0])[0]?.port ?? 2380,
-    withoutQuorum: 'Bring the members back first. Copy each data directory before you change anything in it.',
+    withoutQuorum: {
+      action: 'Bring the members back first. Copy each data directory before you change anything in it.',
+    },
   };
   const findings = [
     // If keelson knows nothing of the members, they are listed as not checked.

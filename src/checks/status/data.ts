@@ -1,11 +1,15 @@
 import type { HostFacts, View } from '../../facts/types.ts';
+import { type Advice, advise, run } from '../../model/advice.ts';
 import type { HostRecord } from '../../model/host-record.ts';
 import type { HostId } from '../../model/ids.ts';
+import type { PlanResult } from '../../plan/types.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { isUnmounted } from '../../state/etcd/missing-mount.ts';
-import { isToJoin } from '../../state/etcd/new-member.ts';
+import { hasNoVote, isToJoin } from '../../state/etcd/new-member.ts';
+import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { isBetween } from '../../state/etcd/set-aside-data.ts';
+import { wayOut, waysIn } from '../../state/etcd/way-advice.ts';
 import { factIfKnown } from '../../state/fact.ts';
 
 /** Returns the host record on the machine, which names the machine's cluster; null when it is missing or unknown. */
@@ -47,6 +51,19 @@ export function recordedClusterId(view: View, host: HostId): string | null {
   return recordOf(view, host)?.etcdClusterId ?? null;
 }
 
+/** Whether an unfinished restore has stopped the member, so that it waits for the others' data. */
+export function isInRestore(view: View, host: HostId): boolean {
+  const member = view.desired.members.find((one) => one.host === host);
+  return isBetween(view, host) || (restoredOn(view) !== undefined && member !== undefined && hasNoVote(view, member));
+}
+
+/** Returns the advice for what an unfinished restore has stopped; null if there is no such restore, or if `apply` is refused for another reason. */
+export function afterRestore(view: View, plan: PlanResult): Advice | null {
+  if (restoredOn(view) === undefined && !view.desired.members.some(({ host }) => isBetween(view, host))) return null;
+  if (plan.ok) return advise`A restore is unfinished: ${run('apply')}.`;
+  return waysIn(view)[0]?.is === 'finish' ? advise`A restore is unfinished. ${wayOut(view)}` : null;
+}
+
 /** Describes the loss if an etcd member of a bootstrapped cluster has lost its data. Returns null when the data exists, or when its state is unknown. */
 export function lostData(view: View, host: HostId): string | null {
   const data = factIfKnown(view.facts, host, 'etcdData');
@@ -56,6 +73,7 @@ export function lostData(view: View, host: HostId): string | null {
   if (isBetween(view, host)) return 'a restore that is not finished has moved its data away';
   const { dataDir } = view.desired.config.spec.etcd;
   if (isUnmounted(view, host)) return `the disk for ${dataDir} is not mounted`;
+  if (isInRestore(view, host)) return 'a restore is unfinished, and the member has not rejoined yet';
   if (data.is === 'foreign') return `its data is gone: ${dataDir} contains something that is not from etcd`;
   if (data.is === 'remains') return `its data is gone: ${dataDir} contains no write-ahead log`;
   return `its data is gone: ${dataDir} is ${data.is === 'empty' ? 'empty' : 'not there'}`;

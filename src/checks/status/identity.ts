@@ -1,14 +1,15 @@
 import type { View } from '../../facts/types.ts';
+import { advise, run } from '../../model/advice.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import { type EtcdPhase, isBootstrapped } from '../../ports/vault.ts';
 import { isUnmounted, kubeletNotMounted, notMounted } from '../../state/etcd/missing-mount.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { returnedData } from '../../state/etcd/returned-data.ts';
+import { wayOut, waysIn } from '../../state/etcd/way-advice.ts';
 import { newerKeelson } from '../../state/newer-keelson.ts';
 import { joinWords, quoted, sanitizedLine } from '../text.ts';
-import { GO_ON, lostData, recordOf, traces } from './data.ts';
-import { withoutQuorum } from './members.ts';
+import { GO_ON, isInRestore, lostData, recordOf, traces } from './data.ts';
 import type { StatusCheck } from './types.ts';
 
 /** Returns the clusters that the machines belong to, according to the host record on each machine. */
@@ -109,8 +110,7 @@ const STATE = /^safety\.(?:data-gone|all-data-gone|foreign-|machine-id|twin|vaul
 const OF_FILES = /^(?:software\.|config\.|kubeadm\.patch$|kube\.(?:manifest|chart)$)/;
 const OF_CONFIGURATION = /^(?:change\.|adopt\.hold$|etcd\.kubeadm-refuses$)/;
 
-export const refusals: StatusCheck = (input) => {
-  const { view, plan, cluster } = input;
+export const refusals: StatusCheck = ({ view, plan, cluster }) => {
   const unread = plan.warnings.filter(({ waiting }) => waiting !== undefined);
   // The planner treats every machine as foreign when there is no vault. Another check reports the missing vault.
   const { vault: fact } = view.facts;
@@ -125,7 +125,7 @@ export const refusals: StatusCheck = (input) => {
     if (refusal.code === 'vault.diverged' || (open && refusal.code === 'vault.identity-wrong')) return [refusal];
     if (!STATE.test(refusal.code) || !(open || refusal.code === 'safety.twin')) return [];
     if (refusal.code !== 'safety.data-gone' || cluster.quorumSeen) return [refusal];
-    return [{ ...refusal, action: `Do not start this member. ${withoutQuorum(input)}` }];
+    return [{ ...refusal, ...advise`Do not start this member. ${wayOut(view)}` }];
   });
 };
 
@@ -139,16 +139,23 @@ export const mounts: StatusCheck = ({ view, plan }) => [
   ...(plan.ok ? [] : plan.refusals.filter(({ code }) => code === 'safety.not-mounted')),
 ];
 
-/** Finds etcd members that have lost their data, and that `apply` would replace. */
-export const replaceable: StatusCheck = ({ view, plan }) => {
+/** Finds etcd members that have lost their data, or that a restore has stopped, and that `apply` would replace. */
+export const replaceable: StatusCheck = ({ view, plan, cluster }) => {
   const { vault: fact } = view.facts;
   const isRefused = !plan.ok && plan.refusals.some(({ code }) => LOST.test(code));
   if (isRefused || fact.is !== 'known' || fact.value.is !== 'open') return [];
   return view.desired.members.flatMap(({ host }) => {
     const what = lostData(view, host);
-    return what === null || isUnmounted(view, host)
-      ? []
-      : [finding('safety.data-gone', 'error', `${host}: ${what}`, { host })];
+    if (what === null || isUnmounted(view, host)) return [];
+    const replaces = isInRestore(view, host)
+      ? advise`${run('apply')}: the member gets its data from the others.`
+      : advise`First check whether the disk is simply not mounted. If the data is really lost, do not start the member, and ${run('apply')}, which replaces it.`;
+    return [
+      finding('safety.data-gone', 'error', `${host}: ${what}`, {
+        host,
+        ...(cluster.quorumSeen ? replaces : wayOut(view)),
+      }),
+    ];
   });
 };
 
@@ -192,7 +199,8 @@ export const clusterId: StatusCheck = ({ view, cluster }) => {
   const returned = returnedData(view);
   if (returned !== null) return [{ ...returned, part: 'vault' }];
   const strangers = cluster.clusterIds.filter((id) => id !== ours);
-  if (strangers.length === 0) return [];
+  // The plan's refusal reports destroyed machines that have come back.
+  if (strangers.length === 0 || waysIn(view)[0]?.is === 'stop-rival') return [];
   const message = `etcd members report the cluster ID ${strangers.join(', ')}, but the vault records the ID ${ours}`;
   return [finding('safety.cluster-id', 'error', message)];
 };

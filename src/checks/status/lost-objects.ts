@@ -10,6 +10,8 @@ import {
   missingObjects,
   nameOfObject,
 } from '../../state/control-plane/lost-objects.ts';
+import { isDestroyed } from '../../state/etcd/destroyed.ts';
+import { whenDestroyed } from '../../state/etcd/way-advice.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import type { Part, Symptom } from '../causes.ts';
 import { joinWords } from '../text.ts';
@@ -54,6 +56,7 @@ function putBackAdvice({ view, plan }: StatusInput): Advice {
   const down = view.desired.machines.filter(({ id, role }) => role !== 'worker' && isUnreachable(view, id));
   const [first] = down.map(({ id }) => id);
   if (first === undefined) return { ...now, ...insteadOfApply(plan) };
+  if (isDestroyed(view, first)) return whenDestroyed(view);
   return advise`The missing objects wait while ${joinWords(down.map(({ id }) => id))} cannot be reached. ${bringBack(first)}, and ${run('apply')}.`;
 }
 

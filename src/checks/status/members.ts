@@ -1,23 +1,18 @@
 import { exitReason } from '../../diagnosis/exit-reason.ts';
 import type { EtcdEndpointFacts, View } from '../../facts/types.ts';
+import { advise, run } from '../../model/advice.ts';
 import type { Finding } from '../../model/finding.ts';
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
+import { knownEtcd } from '../../state/etcd/disks.ts';
 import { damageOf, lossOf } from '../../state/etcd/lost-member.ts';
-import { isUnmounted, notMounted } from '../../state/etcd/missing-mount.ts';
-import { isToJoin } from '../../state/etcd/new-member.ts';
+import { holdsData, isToJoin } from '../../state/etcd/new-member.ts';
+import { againstRival, wayOut } from '../../state/etcd/way-advice.ts';
 import { factIfKnown } from '../../state/fact.ts';
 import type { Symptom } from '../causes.ts';
 import type { Answered } from '../common/etcd.ts';
-import {
-  type Heard,
-  learnerFinding,
-  memberDown,
-  quorumFindings,
-  silentMembers,
-  splitFindings,
-} from '../common/members.ts';
+import { type Heard, learnerFinding, memberDown, quorumFindings, splitFindings } from '../common/members.ts';
 import { joinWords, plural, sanitizedLine } from '../text.ts';
 import { GO_ON, lostData } from './data.ts';
 import { causeFinding } from './nodes.ts';
@@ -57,9 +52,14 @@ function illMember(input: StatusInput, host: HostId, problems: readonly string[]
   const damage = damageOf(view, host);
   if (damage !== null || lossOf(view, host) === 'corrupt') {
     const why = damage === null ? 'it differs from that of the others' : sanitizedLine(exitReason([damage]));
-    const action = cluster.quorumSeen ? (insteadOfApply(plan).action ?? REJOIN) : withoutQuorum(input);
+    const advice = cluster.quorumSeen ? { ...REJOIN, ...insteadOfApply(plan) } : wayOut(view);
     const message = `etcd’s data on ${host} is damaged: ${why}`;
-    return { ...finding('status.member-down', 'error', message, { host, action }), part: 'data' };
+    return { ...finding('status.member-down', 'error', message, { host, ...advice }), part: 'data' };
+  }
+  if (view.desired.leaving.some((one) => one.host === host && one.replaced) && !holdsData(view, host)) {
+    const message = `${host} is a new machine, and has not replaced the old member yet`;
+    const advice = { ...wayOut(view), ...(cluster.quorumSeen && insteadOfApply(plan)) };
+    return { ...finding('status.member-down', 'error', message, { host, ...advice }), part: 'data' };
   }
   const cause = logs.get(host)?.causes.get('etcd');
   if (cause !== undefined) {
@@ -77,7 +77,7 @@ function illMember(input: StatusInput, host: HostId, problems: readonly string[]
   });
 }
 
-const REJOIN = 'Run keelson apply: it sets the data aside, and the member gets a new copy from the others.';
+const REJOIN = advise`${run('apply')}: it sets the data aside, and the member gets a new copy from the others.`;
 
 function endpointsOf({ facts }: View): ReadonlyMap<HostId, EtcdEndpointFacts> {
   return facts.etcd.is === 'known' ? facts.etcd.value.endpoints : new Map();
@@ -101,29 +101,7 @@ function membersIn({ view, cluster }: StatusInput): Heard['members'] {
 
 function heardIn(input: StatusInput): Heard {
   const peerPort = input.view.desired.config.spec.etcd.ports.peer;
-  return { members: membersIn(input), quorum: input.cluster.quorum, peerPort, withoutQuorum: withoutQuorum(input) };
-}
-
-function spoiltMembers({ view }: StatusInput): HostId[] {
-  return view.desired.members.flatMap(({ host }) =>
-    (lostData(view, host) ?? damageOf(view, host)) === null || isUnmounted(view, host) ? [] : [host],
-  );
-}
-
-/** Returns the next step for an etcd without a quorum. A restore is advised only if too few members have their data, or may never return. */
-export function withoutQuorum(input: StatusInput): string {
-  const { view } = input;
-  const [missing] = view.desired.members.flatMap(({ host }) => (isToJoin(view, host) ? [] : notMounted(view, host)));
-  if (missing !== undefined) return missing.action;
-  const { voters, needed } = input.cluster.quorum;
-  const spoilt = spoiltMembers(input);
-  if (voters - spoilt.length < needed) return spoilt.length < voters ? `${RESTORE} ${FROM_MEMBER}` : RESTORE;
-  const silent = silentMembers({ members: membersIn(input) }).filter((host) => !spoilt.includes(host));
-  const back = `Bring back etcd on ${joinWords(silent) || 'the members'}, with the data that is there.`;
-  const away = silent.filter((host) => input.view.facts.hosts.get(host)?.machine.is !== 'known');
-  if (away.length === voters || voters - spoilt.length - away.length >= needed) return back;
-  const destroyed = away.map((host) => ` --destroyed ${host}`).join('');
-  return `Bring back ${joinWords(away)}: etcd then continues by itself. Only if the disks are permanently lost, run keelson restore --from-member${destroyed}, and then remove the machines from cluster.yaml.`;
+  return { members: membersIn(input), quorum: input.cluster.quorum, peerPort, withoutQuorum: wayOut(input.view) };
 }
 
 /** A member whose old disk is back after a restore never answers, so only its log tells that it has the data of another cluster. */
@@ -195,12 +173,14 @@ export const quorum: StatusCheck = (input) => {
   const { view, cluster } = input;
   if (!isBootstrapped(view.desired.cluster.phase) || endpointsOf(view).size === 0) return [];
   const on = cluster.members.flatMap(({ host, healthy }) => (healthy ? [] : (host ?? [])));
-  const split = splitFindings(answersIn(view)).map((found) => ({ ...found, on }));
+  const split = splitFindings(answersIn(view)).map((found) => ({ ...found, ...againstRival(view), on }));
   if (split.length > 0) return split;
   const { healthy, needed, voters } = cluster.quorum;
   return quorumFindings(heardIn(input)).map((found) => {
     if (found.code !== 'status.quorum-lost') return found;
-    const gone = spoiltMembers(input);
+    const gone = knownEtcd(view).members.flatMap(({ host, disk, votes }) =>
+      votes && (disk === 'empty' || disk === 'damaged') ? host : [],
+    );
     if (voters - gone.length < needed)
       return { ...found, message: `${found.message}, and the data of ${joinWords(gone)} is gone` };
     // During the first apply, the etcd members are restarted as static pods one by one, so a missing member is normal.
@@ -215,10 +195,6 @@ export function isLeaderless({ status, linearizableRead: read }: EtcdEndpointFac
   if (status.is === 'failed') return false;
   return status.value.leaderId === null || (read.is === 'failed' && read.reason === 'no-leader');
 }
-
-const RESTORE = 'Restore a backup: keelson restore latest, or keelson restore FILE.';
-const FROM_MEMBER =
-  'If you have no backup, keelson restore --from-member uses the data of a member that still has it. The last writes may be missing there.';
 
 export const versionSkew: StatusCheck = ({ cluster }) => {
   const versions = Map.groupBy(

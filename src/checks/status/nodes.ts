@@ -26,6 +26,7 @@ import { missingManifests } from '../common/manifests.ts';
 import { nodeFindings } from '../common/nodes.ts';
 import { joinWords, quoted, sanitizedLine } from '../text.ts';
 import { unloadedNetwork } from './cni-files.ts';
+import { afterRestore } from './data.ts';
 import { generalRemedy } from './general-remedy.ts';
 import { MISSING, nodeStateOf } from './kubernetes.ts';
 import { insteadOfApply } from './refused.ts';
@@ -109,7 +110,7 @@ export const staticPods = ofCluster(({ view, plan }) => {
     if (state === null || !state.kubeconfigs.has('admin') || state.kubeadmPids.length > 0) return [];
     const pods = [...staticPodComponents, ...(stacked && !isEtcdSystemdUnit(view, host) ? ['etcd'] : [])];
     const missing = pods.filter((name) => !state.manifests.has(name));
-    return missingManifests(missing, { host, ...insteadOfApply(plan) });
+    return missingManifests(missing, { host, ...(afterRestore(view, plan) ?? insteadOfApply(plan)) });
   });
 });
 

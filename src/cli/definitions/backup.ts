@@ -194,7 +194,7 @@ export const restoreCommand: CommandSpec = {
     { flags: '--discard-old', description: 'remove from the machines what earlier restores have put aside' },
     {
       flags: '--destroyed <HOST>',
-      description: 'a machine that does not answer and will never come back; repeatable',
+      description: 'a machine that does not answer and will never come back, which the vault then records; repeatable',
       values: 'hosts',
       parse: collect,
     },

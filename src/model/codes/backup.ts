@@ -95,6 +95,11 @@ export const backupCodes = {
     action:
       'If an etcd member answers, keelson first saves the current data in the working directory. To return to this data later, run keelson restore --undo.',
   },
+  'restore.better-way': {
+    exit: 0,
+    when: 'This is a warning before a restore of an etcd without a quorum: another way loses fewer writes, or none.',
+    action: 'Unless you want the older data, do not confirm the restore, and follow keelson status.',
+  },
   'restore.newer-backup': {
     exit: 0,
     when: 'This is a warning before keelson restore latest, which takes the newest backup on the machines and targets: the working directory has a newer backup of this cluster, such as one from keelson backup create.',

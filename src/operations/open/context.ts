@@ -260,7 +260,7 @@ export async function openContext(options: OpenOptions): Promise<Context> {
   const unread = softwareUnread ?? filesUnread;
   // The fetch may repair records that cannot be read.
   const recorded = await machinesOf(located, options).catch(() => null);
-  const { former, hosts } = recorded ?? { former: [], hosts: hostTargets(located) };
+  const { former, hosts, destroyed } = recorded ?? { former: [], hosts: hostTargets(located), destroyed: [] };
   const ids = [...config.spec.hosts.map((h) => hostId(h.name)), ...former.map((h) => h.id)];
   const logins = {
     hosts,
@@ -277,11 +277,11 @@ export async function openContext(options: OpenOptions): Promise<Context> {
     // This module is imported after the SSH logins have started. So the time to load the vault and etcd code overlaps with the wait for the machines' first
     // answers.
     const { openPorts } = await import('./ports.ts');
-    const { ports, close } = await openPorts(located, named, reachedOf(config, former), machines);
+    const { ports, close } = await openPorts(located, named, reachedOf(config, former, destroyed), machines);
     if (options.cached !== true) fetched = await fetchFor(located, ports, options);
     // The newer vault may know other machines. No request to etcd or an API server is open yet.
     const mayDiffer = fetched.isChanged || recorded === null;
-    if (mayDiffer && !isDeepStrictEqual({ former, hosts }, await machinesOf(await asWritten(), options))) {
+    if (mayDiffer && !isDeepStrictEqual({ former, hosts, destroyed }, await machinesOf(await asWritten(), options))) {
       await machines.close();
       return await openContext(options);
     }
@@ -330,7 +330,9 @@ export async function openContext(options: OpenOptions): Promise<Context> {
 async function machinesOf(located: Located, options: OpenOptions) {
   const former =
     options.former === undefined ? await leavingOf(located, options) : await formerOf(located, options.former);
-  return { former, hosts: await withOldAddresses(hostTargets(located, former), located.vaultFolder) };
+  const { readDestroyed } = await import('../../vault/inventory.ts');
+  const destroyed = await readDestroyed(located.vaultFolder).catch(() => []);
+  return { former, destroyed, hosts: await withOldAddresses(hostTargets(located, former), located.vaultFolder) };
 }
 
 /** Fetches the vault. A person who cannot open it is told whom to ask. */
@@ -394,10 +396,17 @@ function digestOfSubject(config: ClusterConfig, named: Pick<Subject, 'files' | '
   return Object.keys(contents).length === 0 ? configDigest(config) : configDigest(config, contents);
 }
 
-function reachedOf({ spec }: ClusterConfig, former: readonly FormerHost[]): ReadonlyMap<HostId, ReachedHost> {
+function reachedOf(
+  { spec }: ClusterConfig,
+  former: readonly FormerHost[],
+  destroyed: readonly HostId[],
+): ReadonlyMap<HostId, ReachedHost> {
   const listed = spec.hosts.map(({ name, address, roles }) => ({ id: hostId(name), address, roles }));
   return new Map(
-    [...listed, ...former].map(({ id, address, roles }) => [id, { address, countsForLock: countsForLock(roles) }]),
+    [...listed, ...former].map(({ id, address, roles }) => [
+      id,
+      { address, countsForLock: countsForLock(roles) && !destroyed.includes(id) },
+    ]),
   );
 }
 

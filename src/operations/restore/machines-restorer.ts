@@ -3,6 +3,7 @@ import type { Intent } from '../../plan/types.ts';
 import { restoredOn } from '../../state/etcd/restored-on.ts';
 import { returnedData } from '../../state/etcd/returned-data.ts';
 import { isBetween } from '../../state/etcd/set-aside-data.ts';
+import { betterWay } from '../../state/etcd/way-advice.ts';
 import { withDiskSpace } from '../backup/disk-space.ts';
 import { refuseQuorum } from '../backup/from-member.ts';
 import { isGone, planRebirth } from '../backup/rebuild-cluster.ts';
@@ -52,6 +53,7 @@ export function machinesRestorer(context: Context, deps: OperationDeps, reopen: 
         isRepeated: restoredOn(view) !== undefined || view.desired.members.some(({ host }) => isBetween(view, host)),
         ...toRun(intent, { view, result: withFindings(made.result, found.map(asWarning)) }),
         createdAt: intent.backup.createdAt,
+        betterWay: (than) => betterWay(view, than, intent.destroyed),
         saveFirst: saving(view),
       };
     },

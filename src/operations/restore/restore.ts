@@ -1,10 +1,8 @@
 import { paths } from '../../desired/paths.ts';
-import { type Advice, advise, insteadOfAgain, type Move, removeHost, run as runKeelson } from '../../model/advice.ts';
+import { type Advice, advise, insteadOfAgain, run as runKeelson } from '../../model/advice.ts';
 import { KeelsonError } from '../../model/errors.ts';
-import type { Finding } from '../../model/finding.ts';
 import { hostId } from '../../model/ids.ts';
 import { commandText, pathWord, word } from '../../model/shell-word.ts';
-import { joinWords } from '../../model/text.ts';
 import type { PlanResult } from '../../plan/types.ts';
 import { etcdDataBrought } from '../../steps/etcd/restored-data.ts';
 import { apply } from '../apply.ts';
@@ -88,10 +86,14 @@ async function finishRestore(machines: MachinesRestorer, job: Job, state?: strin
   return last === null ? null : marked(last);
 }
 
-function withWarnings(planned: PlannedBackup | PlannedRebuild, { warnings = [] }: Job): PlannedBackup | PlannedRebuild {
+function withWarnings(
+  planned: PlannedBackup | PlannedRebuild,
+  { warnings = [], undo, fromMember }: Job,
+): PlannedBackup | PlannedRebuild {
   if (planned.is === 'rebuild') return { ...planned, warnings: [...warnings, ...planned.warnings] };
   const { report } = planned;
-  const result = { ...report.result, warnings: [...warnings, ...report.result.warnings] };
+  const better = (undo === true ? undefined : planned.betterWay?.(fromMember === true ? 'survivor' : 'backup')) ?? [];
+  const result = { ...report.result, warnings: [...warnings, ...report.result.warnings, ...better] };
   return { ...planned, report: { ...report, result } };
 }
 
@@ -197,25 +199,18 @@ async function applyRest(
   }
 }
 
-/** Corrects the advice of the `apply` that follows a restore. The restore must not be repeated, and a destroyed machine must never return with its disk. */
-function afterRestore(error: KeelsonError, state: string, { destroyed, clusterArguments }: Job): KeelsonError {
-  const command = (...words: readonly string[]): Move => runKeelson(...words, ...clusterArguments);
-  const isDestroyed = ({ code, host }: Finding): boolean =>
-    code === 'host.unreachable' && destroyed.some((name) => name === host);
+/** Corrects the advice of the `apply` that follows a restore, because the restore must not be repeated. */
+function afterRestore(error: KeelsonError, state: string, { clusterArguments }: Job): KeelsonError {
+  const again = runKeelson('apply', ...clusterArguments);
   const { findings = [] } = error.details;
-  const names = findings.filter(isDestroyed).flatMap(({ host }) => host ?? []);
-  const [first] = names;
-  const adviceFor = (advice: Advice, isGone: boolean): Advice => {
-    if (error.code === 'interrupted') return advise`${state} To continue, ${command('apply')}.`;
-    if (!isGone || first === undefined) return advise`${state} ${insteadOfAgain(advice, command('apply'))}`;
-    const removal = command('apply', ...names.flatMap((name) => ['--remove', name]));
-    return advise`${state} ${removeHost(first, joinWords(names))}, and ${removal}. Kubernetes needs about a minute to notice the loss. To let an empty machine take the same name, run ${commandText('keelson', 'hosts', 'trust', '--replace', 'NAME', ...clusterArguments)} instead, and then apply.`;
-  };
-  const advised = findings.map((one) => ({ ...one, ...adviceFor(one, isDestroyed(one)) }));
+  const adviceFor = (advice: Advice): Advice =>
+    error.code === 'interrupted'
+      ? advise`${state} To continue, ${again}.`
+      : advise`${state} ${insteadOfAgain(advice, again)}`;
   return new KeelsonError(error.code, error.message, {
     ...error.details,
-    ...adviceFor(error.advice, findings[0] !== undefined && isDestroyed(findings[0])),
-    ...(findings.length === 0 ? {} : { findings: advised }),
+    ...adviceFor(error.advice),
+    ...(findings.length === 0 ? {} : { findings: findings.map((one) => ({ ...one, ...adviceFor(one) })) }),
   });
 }
 

@@ -1,3 +1,4 @@
+import type { Finding } from '../../model/finding.ts';
 import type { IntentOf, Plan } from '../../plan/types.ts';
 import type { markSaved, SavedBefore } from '../backup/before-restore.ts';
 import type { BackupReport, BackupRequest } from '../backup/create.ts';
@@ -45,6 +46,8 @@ export interface PlannedBackup extends PlannedRun {
   readonly isRepeated: boolean;
   /** The time of the backup, in ISO 8601. */
   readonly createdAt: string;
+  /** Returns a warning if another way to a quorum loses less than a restore of this kind. */
+  readonly betterWay?: (than: 'survivor' | 'backup') => readonly Finding[];
   /** Saves the data that the restore replaces. Resolves to null if no member answers. */
   readonly saveFirst: (request: SaveRequest, signal: AbortSignal) => Promise<SavedBefore | null>;
 }

@@ -22,9 +22,11 @@ import { recordKeelson, unlessOlder } from '../../plan/older-keelson.ts';
 import { plan as planner } from '../../plan/planner.ts';
 import { type Policy, standardPolicy } from '../../plan/policy.ts';
 import { beingAdopted } from '../../plan/refusals/ownership/adoption.ts';
+import { withoutMajority } from '../../plan/refusals/unreachable-hosts.ts';
 import { newerVersion } from '../../plan/refusals/vault/newer-version.ts';
 import type { Intent, Plan, PlanResult } from '../../plan/types.ts';
 import { withSuitableDefaults } from '../../state/defaults.ts';
+import { isDestroyed, namedDestroyed } from '../../state/etcd/destroyed.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { accessIn } from '../../state/removals.ts';
 import { newerMark } from '../../state/vault/marks.ts';
@@ -98,7 +100,8 @@ export async function makePlan(
       : [...policy.refusals(...asked), ...(softwareUnread === undefined ? [] : [softwareUnread])];
   };
   const now = ports.clock.now().toISOString();
-  const planWith = (view: View) => planner(view, intent, { ...policy, refusals }, configDigest, now);
+  const planWith = (view: View) =>
+    planner(view, withRecorded(view, intent), { ...policy, refusals }, configDigest, now);
   const draft = planWith(read);
   // Pods are read only for the nodes that change, so an empty plan reads none.
   const view = await withRunningPods(read, changedNodes(draft.result, read), ports.kube, signal);
@@ -112,6 +115,13 @@ export async function makePlan(
     planned,
     readView,
   };
+}
+
+/** Adds the machines that an earlier restore has recorded as destroyed, so that nobody has to name them again. */
+function withRecorded(view: View, intent: Intent): Intent {
+  if (intent.kind !== 'restore') return intent;
+  const recorded = namedDestroyed(view).filter((host) => isUnreachable(view, host));
+  return { ...intent, destroyed: [...new Set([...intent.destroyed, ...recorded])] };
 }
 
 function readerOf(subject: Subject, ports: Ports, policy: Policy): ReadView {
@@ -217,6 +227,7 @@ export async function runPlan(
     if (['apply', 'rotate', 'revoke'].includes(intent.kind)) await recordRemovals(ports, accessIn(fresh.view));
     await recordRun(ports.vault, fresh.view.facts.vault, subject, intent, lock.holder);
     const view = await recorded(ports, fresh.planned, request.intent);
+    await recordDestroyed(ports, view, intent);
     await keeper.store(newerMark(fresh.view)?.mark.serial);
     engineBegins();
     const held = { view: fresh.view, run, note, signal };
@@ -251,7 +262,16 @@ export async function runPlan(
       ),
     );
     return { ...outcome, run, plan };
+  }).catch((error: unknown) => {
+    throw withWayOut(error, seen, intent);
   });
+}
+
+/** Replaces the general advice of a lock without a majority by that for the machines that do not answer. */
+function withWayOut(error: unknown, seen: View | undefined, intent: Intent): unknown {
+  if (!(error instanceof KeelsonError) || error.code !== 'lock.no-majority' || seen === undefined) return error;
+  const advice = withoutMajority(seen, intent);
+  return advice === null ? error : new KeelsonError(error.code, error.message, { ...error.details, ...advice });
 }
 
 /**
@@ -263,6 +283,13 @@ async function recorded({ vault }: Ports, view: View, { kind }: Intent): Promise
   return recordSecurityFlags(vault, kind === 'rotate' ? view : await recordJoining(vault, view));
 }
 
+/** Records the machines that a confirmed restore names with `--destroyed`, before it stops anything. */
+async function recordDestroyed({ vault }: Ports, view: View, intent: Intent): Promise<void> {
+  const named = intent.kind === 'restore' ? intent.destroyed : [];
+  const added = named.filter((host) => isUnreachable(view, host) && !isDestroyed(view, host));
+  if (added.length > 0 && isOpen(view)) await vault.recordDestroyed(added);
+}
+
 /**
  * Removes dead machines from `ports.machines`: unreachable workers, and unreachable machines that are leaving or were declared destroyed. The run neither
  * locks these machines nor waits for them.
@@ -271,7 +298,7 @@ export function withoutDead(ports: Ports, seen: View | undefined, intent: Intent
   if (seen === undefined) return ports;
   const leaving = seen.desired.leaving.filter(({ host, replaced }) => !replaced && isUnreachable(seen, host));
   const { destroyed = [] } = intent.kind === 'restore' || intent.kind === 'survivors' ? intent : {};
-  const gone = destroyed.filter((host) => isUnreachable(seen, host));
+  const gone = [...destroyed, ...namedDestroyed(seen)].filter((host) => isUnreachable(seen, host));
   const dead = new Set([...leaving.map(({ host }) => host), ...unreachableWorkers(seen, intent), ...gone]);
   return { ...ports, machines: new Map([...ports.machines].filter(([id]) => !dead.has(id))) };
 }

@@ -407,7 +407,7 @@ describe('a cluster in trouble', () => {
     const etcd = endpoints({ 'etcd-0': answering(0, leaderless), 'etcd-1': silent(1), 'etcd-2': silent(2) });
     const gone = report({ etcd, facts: { 'etcd-1': lost, 'etcd-2': lost } }, refusing('safety.data-gone', 'etcd-2'));
     expect(gone.findings.find((f) => f.code === 'safety.data-gone')?.action).toMatch(
-      /^Do not start this member. Restore a backup/,
+      /^Do not start this member. Run keelson restore --from-member: it loses only writes that did not reach etcd-0\. Or run keelson restore latest/,
     );
     expect(gone.findings.find((f) => f.code === 'status.quorum-lost')?.action).toMatch(/keelson restore latest/);
   });

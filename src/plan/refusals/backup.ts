@@ -113,7 +113,7 @@ const unknownControlPlanes: RestoreRefusal = (view) => {
  * Refuses a restore if the backup needs retired encryption keys and a machine is down. Only `apply` can give these keys to the API servers, and `apply` cannot
  * run without that machine.
  */
-export const retiredKeys: RestoreRefusal = (view, { backup }) => {
+export const retiredKeys: RestoreRefusal = (view, { backup, destroyed }) => {
   const present = keysInUse(view.desired);
   if (!backup.keys?.inUse.some((id) => nameOfKey(id) === 'encryption-key' && !present.includes(id))) return [];
   return view.desired.machines
@@ -124,7 +124,7 @@ export const retiredKeys: RestoreRefusal = (view, { backup }) => {
         `${id} does not answer, and without it the API servers cannot get the encryption keys of ${backup.file}`,
         id,
       ),
-      action: `Bring ${id} back, or remove it from cluster.yaml. Then run the same command again.`,
+      action: `${destroyed.includes(id) ? `Remove ${id}` : `Bring ${id} back, or remove it`} from cluster.yaml. Then run the same command again.`,
     }));
 };
 

@@ -2,6 +2,7 @@ import type { View } from '../../facts/types.ts';
 import type { ErrorCode } from '../../model/codes.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
+import { isDestroyed } from '../../state/etcd/destroyed.ts';
 import { resetProblem } from '../../steps/machine/reset-problem.ts';
 import type { IntentOf } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
@@ -32,7 +33,8 @@ function unknownFact(view: View, on: HostId, scope: 'cluster' | 'hosts'): Findin
     const code = fact?.code ?? 'safety.unknown-fact';
     const finding = refusal(code, `what is on ${on} could not be read: ${because}`, on);
     if (scope === 'hosts' || !MAY_BE_GONE.includes(code)) return finding;
-    return { ...finding, action: `Bring the machine back, or leave it out with --except ${on}; the vault then stays.` };
+    const first = isDestroyed(view, on) ? 'Leave' : 'Bring the machine back, or leave';
+    return { ...finding, action: `${first} it out with --except ${on}; the vault then stays.` };
   }
   return null;
 }

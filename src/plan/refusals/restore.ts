@@ -1,7 +1,9 @@
 import type { View } from '../../facts/types.ts';
+import { advise, bringBack, ifLost, removeHost, runAgain } from '../../model/advice.ts';
 import { type Finding, refusal } from '../../model/finding.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
 import { wasCleared } from '../../state/control-plane/control-plane.ts';
+import { isDestroyed } from '../../state/etcd/destroyed.ts';
 import { formerDataDir } from '../../state/etcd/former-data-dir.ts';
 import { isToJoin } from '../../state/etcd/new-member.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
@@ -44,6 +46,8 @@ function noFormerMember(view: View): Finding[] {
   if (there.length === 0 || !there.every((host) => isToJoin(view, host) || wasCleared(view, host))) return [];
   return silent.map((host) => ({
     ...refusal('host.unreachable', `${host} does not answer, and the machines that do cannot run etcd yet`, host),
-    action: `Bring ${host} back. If it is permanently lost, take it out of cluster.yaml, and run the same command again.`,
+    ...(isDestroyed(view, host)
+      ? advise`${removeHost(host)}, and ${runAgain}.`
+      : advise`${bringBack(host)}, and ${runAgain}. ${ifLost(host)}, ${removeHost(host, 'it')}, and ${runAgain}.`),
   }));
 }

@@ -2,6 +2,7 @@ import type { View } from '../../facts/types.ts';
 import {
   type Advice,
   advise,
+  bringAllBack,
   bringBack,
   ifLost,
   ifReinstalled,
@@ -14,15 +15,20 @@ import {
 import { finding } from '../../model/finding.ts';
 import type { HostId } from '../../model/ids.ts';
 import { quorumOf } from '../../model/quorum.ts';
-import { joinWords } from '../../model/text.ts';
+import { countsForLock } from '../../ports/lock-roles.ts';
 import { isBootstrapped } from '../../ports/vault.ts';
-import { holdsData, voters } from '../../state/etcd/new-member.ts';
+import { isDestroyed } from '../../state/etcd/destroyed.ts';
+import { servingHosts } from '../../state/etcd/disks.ts';
+import { voters } from '../../state/etcd/new-member.ts';
 import { restoredOn } from '../../state/etcd/restored-on.ts';
+import { beforeRestore, wayOut, waysIn, whenDestroyed } from '../../state/etcd/way-advice.ts';
+import { keepsCluster } from '../../state/etcd/ways-out.ts';
 import { appliedLast } from '../../state/last-applied.ts';
 import { downMinority, isPending } from '../../state/minority.ts';
 import { isUnreachable } from '../../state/nodes/leaving-machine.ts';
 import { whyUnusable } from '../../state/nodes/unusable-machine.ts';
 import { versionChangeOf } from '../../state/software/upgrade.ts';
+import type { Intent } from '../types.ts';
 import type { PlanRefusal } from './types.ts';
 
 /** Refuses while machines cannot be reached, with the reason for each machine: no route, a wrong host key, no login. */
@@ -39,9 +45,12 @@ export const unreachableHosts: PlanRefusal = (view, { kind }) => {
     if (fact.code !== 'host.unreachable') return [found];
     if (!founded) {
       const gone =
-        desired.cluster.seed === null ? '' : advise` ${ifLost(host)}, ${removeHost(host, 'it')}, and ${runAgain}.`;
+        desired.cluster.seed === null
+          ? ifGone(view, host)
+          : advise` ${ifLost(host)}, ${removeHost(host, 'it')}, and ${runAgain}.`;
       return [{ ...found, ...advise`${found} keelson creates a cluster only when it can reach all machines.${gone}` }];
     }
+    if (isDestroyed(view, host)) return [{ ...found, ...whenDestroyed(view) }];
     // Users do not expect a refusal when a machine is only temporarily unreachable, so the advice explains the refusal.
     const does =
       kind === 'apply' && downMinority(view).length > 0
@@ -59,12 +68,28 @@ export const readOnlyHosts: PlanRefusal = (view) =>
     return found?.code === 'host.read-only' ? [found] : [];
   });
 
+/** Returns the advice for a run that cannot lock a majority; null if all machines answered when it was planned. */
+export function withoutMajority(view: View, intent: Intent): Advice | null {
+  const isRestore = intent.kind === 'restore' || intent.kind === 'survivors';
+  const named = (isRestore ? intent.destroyed : undefined) ?? [];
+  const silent = view.desired.machines.flatMap(({ id, role }) =>
+    countsForLock([role]) && isUnreachable(view, id) && !isDestroyed(view, id) && !named.includes(id) ? id : [],
+  );
+  const [first] = silent;
+  if (first === undefined) return null;
+  return isRestore ? beforeRestore(silent) : advise`${bringAllBack(silent)}, and ${runAgain}.${ifGone(view, first)}`;
+}
+
 /** Returns the advice for a machine that never comes back, after a space; empty if keelson has none. */
 export function ifGone(view: View, host: HostId): Advice | '' {
+  const isMember = view.desired.members.some((member) => member.host === host);
+  const ways = isMember ? waysIn(view).filter((way) => !keepsCluster(way)) : [];
+  if (!isBootstrapped(view.desired.cluster.phase) && ways[0]?.is !== 'start-over') return '';
+  if (ways.length > 0) return advise` ${wayOut(view, ways.slice(0, 1))}`;
   const replace = run('hosts', 'trust', '--replace', host);
   if (!canLeave(view, host))
-    return view.desired.members.some((member) => member.host === host)
-      ? withoutMember(view, host)
+    return isMember
+      ? withLeavingMember(view, host)
       : advise` ${ifLost(host)}, ${replaceMachine(host)}, ${replace}, and ${run('apply')}.`;
   if (needsAnother(view, host))
     return advise` ${ifLost(host)}, ${replaceMachine(host)}: write its address into cluster.yaml, and ${replace}. Or list it under another name. It joins first, and then the upgrade goes on.`;
@@ -72,30 +97,18 @@ export function ifGone(view: View, host: HostId): Advice | '' {
   return appliedLast(view)?.includes(host) === true ? advise`${removal} ${ifReinstalled(host)}, ${replace}.` : removal;
 }
 
-/** Returns the advice for a lost member without which the others in cluster.yaml have no quorum. */
-function withoutMember(view: View, host: HostId): Advice | '' {
+/** Returns the advice for a lost member without which the others in cluster.yaml are too few, although etcd has enough data. */
+function withLeavingMember(view: View, host: HostId): Advice | '' {
   const { members, leaving } = view.desired;
-  const others = members.filter((member) => member.host !== host);
-  const silent = others.map((member) => member.host).filter((other) => isUnreachable(view, other));
-  const also = silent.length === 0 ? '' : `, and ${joinWords(silent)} too`;
+  const silent = members.map((member) => member.host).filter((other) => other !== host && isUnreachable(view, other));
   const [stays] = leaving.filter((one) => one.member !== null && !isUnreachable(view, one.host));
-  if (stays !== undefined && silent.every((other) => isSpare(view, other)) && servesReads(view))
-    return advise` ${ifLost(host)}, ${putHostBack(stays.host)}, ${removeHost(host)}, and ${run('apply')}.`;
   // The silent members still run if etcd has its quorum.
-  if (silent.length > 0 && servesReads(view)) return '';
-  const destroyed = [host, ...silent].flatMap((name) => ['--destroyed', name]);
-  if (others.some((member) => holdsData(view, member.host)))
-    return advise` ${ifLost(host)}${also}, ${run('restore', '--from-member', ...destroyed)}.`;
-  // If no member answers, the fault is more likely on this computer. So the advice drops no host keys.
-  if (silent.length > 0)
-    return advise` ${ifLost(host)}${also}, ${replaceMachine(host)} and of each other one, and ${run('restore', 'FILE')}.`;
-  return advise` ${ifLost(host)}, ${replaceMachine(host)}, ${run('hosts', 'trust', '--replace-all')}, and ${run('restore', 'FILE')}.`;
+  if (stays === undefined || !silent.every((other) => isSpare(view, other))) return '';
+  return advise` ${ifLost(host)}, ${putHostBack(stays.host)}, ${removeHost(host)}, and ${run('apply')}.`;
 }
 
-/** If a single member answers a linearizable read, there is a quorum, even when keelson cannot reach the other members. */
-function servesReads({ facts: { etcd } }: View): boolean {
-  const endpoints = etcd.is === 'known' ? [...etcd.value.endpoints.values()] : [];
-  return endpoints.some(({ linearizableRead }) => linearizableRead.is === 'ok');
+function servesReads(view: View): boolean {
+  return servingHosts(view).length > 0;
 }
 
 /** Whether etcd works, and this member has no vote in it, as before its join. Its loss then costs no quorum. */
@@ -131,8 +144,7 @@ function canLeave(view: View, host: HostId): boolean {
   const isThere = (one: HostId): boolean => facts.hosts.get(one)?.machine.is === 'known';
   // etcd needs its quorum to remove a member. After a restore, one member is a quorum.
   if (members.some((member) => member.host === host)) {
-    const on = restoredOn(view);
-    const isRestored = on !== undefined && (servesReads(view) || (isThere(on) && holdsData(view, on)));
+    const isRestored = restoredOn(view) !== undefined;
     const there = members.filter((member) => isThere(member.host));
     const missed = members.filter((member) => !isThere(member.host) && !isSpare(view, member.host));
     return isRestored || there.length > (isSpare(view, host) ? 0 : missed.length);

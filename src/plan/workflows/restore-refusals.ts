@@ -13,6 +13,7 @@ import { lostQuorum } from '../refusals/etcd/lost-quorum.ts';
 import { missingMounts, mountsBeforeRestore } from '../refusals/etcd/missing-mounts.ts';
 import { removedMembers } from '../refusals/etcd/removed-members.ts';
 import { restartFounding } from '../refusals/etcd/restart-founding.ts';
+import { secondCluster } from '../refusals/etcd/second-cluster.ts';
 import { missedVoters, unknownMembers } from '../refusals/etcd/unknown-members.ts';
 import { machineRemoval } from '../refusals/machine-removal.ts';
 import { foreignControlPlanes, foreignNodes } from '../refusals/ownership/foreign-nodes.ts';
@@ -34,6 +35,7 @@ type RestoreRefusal = PlanRefusal<IntentOf<'restore'>>;
  */
 const CURED: readonly unknown[] = [
   unreachableHosts,
+  secondCluster,
   missingMounts,
   foreignNodes,
   unsafeBootstrap,

@@ -75,6 +75,7 @@ export const inventory = defineStep<Params, { forget?: string; settings?: 'keep'
       const known = old.hosts.find((h) => h.name === id);
       if (fact !== undefined && known?.machineId !== fact.machineId)
         changes.push({ summary: `record the machine of ${id}` });
+      else if (fact !== undefined && known?.destroyed) changes.push({ summary: `record that ${id} is back` });
     }
     return verdictFor(changes);
   },

@@ -3,6 +3,7 @@ import type { View } from '../../facts/types.ts';
 import { KeelsonError } from '../../model/errors.ts';
 import type { HostId } from '../../model/ids.ts';
 import { type InventoryHost, type InventoryLogin, recordedHosts } from '../../ports/vault.ts';
+import { isDestroyed } from '../../state/etcd/destroyed.ts';
 
 export function recordOf(
   view: View,
@@ -12,7 +13,15 @@ export function recordOf(
   const { spec } = view.desired.config;
   const ssh = spec.hosts.find(({ name }) => name === id)?.ssh;
   const own = ssh === undefined ? {} : loginDifferences(ssh, spec.ssh);
-  return { name: id, address, machineId, roles: [role], ...(Object.keys(own).length === 0 ? {} : { ssh: own }) };
+  const destroyed = isDestroyed(view, id) ? { destroyed: true as const } : {};
+  return {
+    name: id,
+    address,
+    machineId,
+    roles: [role],
+    ...destroyed,
+    ...(Object.keys(own).length === 0 ? {} : { ssh: own }),
+  };
 }
 
 /** Returns the machine-id. If the machine has become unreachable during the apply, the machine-id comes from the vault. */

@@ -8,6 +8,7 @@ import type { Cache } from '../../ports/cache.ts';
 import { entryFor, isStolen, NO_HISTORY } from '../../ports/history.ts';
 import type { Issuer } from '../../ports/issuer.ts';
 import { countsForLock } from '../../ports/lock-roles.ts';
+import { destroyedHosts } from '../../ports/vault.ts';
 import type { VaultVersion } from '../../ports/vault-versions.ts';
 import { type ManualClock, manualClock } from '../manual-clock.ts';
 import { SimEtcd } from './etcd.ts';
@@ -173,7 +174,7 @@ export class SimCluster {
   /** Whether the machine counts for the lock's majority. */
   counts(id: HostId): boolean {
     const roles = this.#roles.get(id) ?? recordedIn(this.vault).find(({ name }) => name === id)?.roles;
-    return countsForLock(roles);
+    return countsForLock(roles) && !destroyedHosts({ joining: recordedIn(this.vault) }).includes(id);
   }
 
   violate(invariant: Invariant, what: string): void {

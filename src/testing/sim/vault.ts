@@ -43,6 +43,7 @@ import {
   recordedHosts,
   type Vault,
   type VaultState,
+  withDestroyed,
 } from '../../ports/vault.ts';
 import type { LocalCall } from './gate.ts';
 import { type Cached, knownVersion } from './vault-cache.ts';
@@ -313,6 +314,11 @@ export function simVault(current: () => VaultStore, call: LocalCall, now = () =>
     // This is no numbered call, so that recorded cuts keep their places.
     recordChange: async () => {
       if (current().identity !== null) current().changedBy = KEELSON_VERSION;
+    },
+    recordDestroyed: async (names) => {
+      const { inventory, joining } = current();
+      current().inventory = inventory && { ...inventory, hosts: withDestroyed(inventory.hosts, names) };
+      current().joining = withDestroyed(joining, names);
     },
     // This is no numbered call either.
     saveRemovals: async (removals) => {

@@ -345,7 +345,7 @@ it('a restore with --destroyed advises to remove these machines, not to bring th
   const restoring = new Restores(sim).run(sim.process(), three, policy, [...sim.destroyed], flags);
   const removes = /^The data is restored. Remove .* run keelson apply --remove etcd-0 --remove etcd-1\./;
   expect(await sim.clock.drive(restoring, HOURS)).toMatchObject({ error: { action: expect.stringMatching(removes) } });
-  const action = expect.stringContaining('is permanently lost, remove it from cluster.yaml');
+  const action = expect.stringMatching(/^Remove etcd-0 and etcd-1 from cluster\.yaml, and run keelson apply /);
   expect(await planOf(sim, three)).toMatchObject({ refusals: [{ action }, { action }] });
 });
 

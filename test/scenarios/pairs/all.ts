@@ -1,6 +1,7 @@
 import type { Mutation } from '../sim/commands.ts';
 import { playColleague } from './colleague.ts';
 import { playKills } from './kill.ts';
+import { killedNameOf, killedRestores, playKilledRestores } from './killed-restore.ts';
 import { type Played, playPair } from './play.ts';
 import { nameOf, pairs } from './tables.ts';
 import { teamNameOf, teamPairs } from './team-tables.ts';
@@ -13,6 +14,10 @@ export const allPairs: ReadonlyMap<string, Play> = new Map([
   ...teamPairs.map((pair): [string, Play] => [
     teamNameOf(pair),
     (...given) => (pair.is === 'kill' ? playKills(pair, ...given) : playColleague(pair, ...given)),
+  ]),
+  ...killedRestores.map((pair): [string, Play] => [
+    killedNameOf(pair),
+    (...given) => playKilledRestores(pair, ...given),
   ]),
 ]);
 

@@ -1,19 +1,24 @@
-import type { Condition, Move } from '../../../src/model/advice.ts';
+import { bringBack, type Condition, type Move } from '../../../src/model/advice.ts';
 import type { HostId } from '../../../src/model/ids.ts';
 import { markOf } from '../../../src/operations/undo/lacking.ts';
 import type { Checkout } from '../life/desks.ts';
-import { edited } from '../life/edits.ts';
+import { type Edit, edited } from '../life/edits.ts';
 import type { Life } from '../life/life.ts';
 import { deleteNode } from '../sim/fault.ts';
 import { kubeadmReset } from '../sim/kubeadm-reset.ts';
 import type { Shape } from '../sim/world.ts';
 
 /** The moves that a person makes without keelson. */
-export type ByHand = Exclude<Move, { is: 'run' | 'run-again' }>;
+export type ByHand = Exclude<Move, { is: 'run' | 'run-again' | 'restore-again' }>;
+
+function hostsOf({ host, others = [] }: { host: HostId; others?: readonly HostId[] }): readonly HostId[] {
+  return [host, ...others];
+}
 
 /** Answers what the advice leaves to the user. */
-export function isTrue({ sim }: Life, { is, host }: Condition): boolean {
-  if (is === 'permanently-lost') return sim.destroyed.has(host);
+export function isTrue({ sim }: Life, condition: Condition): boolean {
+  const { is, host } = condition;
+  if (condition.is === 'permanently-lost') return hostsOf(condition).every((one) => sim.destroyed.has(one));
   if (is === 'has-left') return !sim.lists(host);
   const machine = sim.machines.get(host);
   // An operator without a vault may have trusted the new host key, and recorded nothing.
@@ -31,14 +36,15 @@ export function isTrue({ sim }: Life, { is, host }: Condition): boolean {
 export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) | null {
   const { sim, shape } = life;
   const writing = (other: typeof shape | null) => (other === null ? null : () => life.write(other));
+  const editing = (hosts: readonly HostId[], edit: (host: HostId) => Edit) =>
+    writing(hosts.reduce<Shape | null>((one, host) => one && edited(one, edit(host)), shape));
   if (move.is === 'add-member')
     return writing(edited(shape, { adds: shape.nodes?.topology === 'stacked' ? 'cp' : 'etcd' }));
   if (move.is === 'copy-present-bundle')
     return writing(shape.through === undefined ? { ...shape, through: [life.applied.version ?? ''] } : null);
   if (move.is === 'get-newest-file')
     return life.hasOldFile ? () => sitDown(life, sim.desk, { ...life.newest, vault: sim.vault }) : null;
-  if (move.is === 'list-for-now')
-    return writing(move.hosts.reduce<Shape | null>((one, host) => one && edited(one, { putsBack: host }), shape));
+  if (move.is === 'list-for-now') return editing(move.hosts, (putsBack) => ({ putsBack }));
   if (move.is === 'revert' && move.to !== undefined)
     return () => {
       life.write({ ...shape, version: move.to as string });
@@ -49,15 +55,23 @@ export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) |
   if (move.is === 'revert') return writing(reverted(life, move.field));
   if (move.is === 'kubectl' && move.args.slice(0, 2).join(' ') === 'delete node')
     return () => deleteNode(sim, move.args[2] ?? '');
+  if (move.is === 'bring-all-back') {
+    const acts = move.hosts.flatMap((host) => byHand(life, bringBack(host) as ByHand, lasts) ?? []);
+    return acts.length === 0
+      ? null
+      : () => {
+          for (const act of acts) act();
+        };
+  }
   if (!('host' in move)) throw new Error(`the simulation cannot ${JSON.stringify(move)}`);
   const { host } = move;
   const machine = sim.machines.get(host);
   const canRepair = !lasts && !sim.destroyed.has(host);
   switch (move.is) {
     case 'remove-host':
-      return writing(edited(shape, { removes: host }));
+      return editing(hostsOf(move), (removes) => ({ removes }));
     case 'put-host-back':
-      return writing(edited(shape, { putsBack: host }));
+      return editing(hostsOf(move), (putsBack) => ({ putsBack }));
     case 'replace-machine':
       return () => {
         sim.reinstall(host);
@@ -66,7 +80,11 @@ export function byHand(life: Life, move: ByHand, lasts: boolean): (() => void) |
     case 'bring-back':
       return canRepair && machine?.up === false ? () => sim.powerOn(host) : null;
     case 'switch-off':
-      return machine?.up === true ? () => sim.destroy(host) : null;
+      return machine?.up === true
+        ? () => {
+            for (const one of hostsOf(move)) sim.destroy(one);
+          }
+        : null;
     case 'mount':
       return canRepair && sim.isUnmounted(host) ? () => sim.mount(host) : null;
     case 'make-writable':

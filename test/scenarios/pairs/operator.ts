@@ -4,7 +4,7 @@ import type { Life } from '../life/life.ts';
 import { present } from '../sim/versions.ts';
 import type { Shape } from '../sim/world.ts';
 import { complaints, keelson } from './commands.ts';
-import { byHand, isTrue, reverted } from './moves.ts';
+import { type ByHand, byHand, isTrue, reverted } from './moves.ts';
 
 /** An operator gives up after this many commands. */
 const MOST_COMMANDS = 10;
@@ -36,6 +36,9 @@ export class Operator {
   readonly #own = new Set<Task>();
   /** Everything that they were told. */
   readonly told: Told[] = [];
+  /** Whether advice has made them finish a restore that was interrupted. */
+  hasRepeatedRestore = false;
+  #lastRestore: readonly string[] = ['restore', 'FILE'];
 
   constructor(life: Life) {
     this.#life = life;
@@ -73,6 +76,7 @@ export class Operator {
   async #next(): Promise<readonly Told[] | 'done'> {
     const [task] = this.#pending;
     if (task?.is !== 'run') return (await complaints(this.#life)).slice(0, 1);
+    if (task.args[0] === 'restore') this.#lastRestore = task.args;
     const ended = await keelson(this.#life, task.args);
     if (ended.is !== 'failed') {
       this.#pending.shift();
@@ -91,21 +95,25 @@ export class Operator {
     // Nobody in a pair means to undo a colleague's change, or to give a version of the vault up.
     if (moves.some((move) => move.is === 'run' && (move.args.includes('--revert') || move.args.includes('local'))))
       return false;
-    return moves.every(
-      (move) => move.is === 'run' || move.is === 'run-again' || byHand(this.#life, move, lasts) !== null,
-    );
+    return moves.every((move) => !isByHand(move) || byHand(this.#life, move, lasts) !== null);
   }
 
   /** Puts the remedy's moves first. The operator's own command follows unless they name it; one that advice had named is replaced. */
   #follow({ moves }: Remedy): void {
     const life = this.#life;
     const [failed, ...rest] = this.#pending;
-    const next = moves.flatMap((move): Task[] =>
-      move.is !== 'run-again' ? [move] : failed === undefined ? [] : [failed],
-    );
+    this.hasRepeatedRestore ||= moves.some(({ is }) => is === 'restore-again');
+    const next = moves.flatMap((move): Task[] => {
+      if (move.is === 'restore-again') return [run(...this.#lastRestore, ...(move.flags ?? []))];
+      if (move.is !== 'run-again') return [move];
+      if (failed?.is === 'run' && move.flags?.length) return [run(...failed.args, ...move.flags)];
+      return failed === undefined ? [] : [failed];
+    });
+    const hasMoreFlags = moves.some((move) => move.is === 'run-again' && move.flags?.length);
     const isNamed = (task: Task): boolean =>
       task.is === 'run' && next.some((one) => one.is === 'run' && one.args.join() === task.args.join());
-    const stays = failed !== undefined && (this.#own.has(failed) || !next.some(({ is }) => is === 'run'));
+    const stays =
+      failed !== undefined && !hasMoreFlags && (this.#own.has(failed) || !next.some(({ is }) => is === 'run'));
     // An edit that had to be taken back is made again at the end.
     const { shape: wanted } = life;
     const again = moves.flatMap((move): Task[] =>
@@ -131,7 +139,7 @@ export class Operator {
             ? task.wanted
             : (reverted({ shape: life.shape, applied: task.wanted }, task.field) ?? life.shape),
         );
-      else if (task.is !== 'run-again') {
+      else if (isByHand(task)) {
         life.sim.note(`the operator follows “${wordsFor(task)}”`);
         byHand(life, task, lasts)?.();
       }
@@ -149,6 +157,10 @@ export class Operator {
       );
     return hash.digest('hex');
   }
+}
+
+function isByHand(move: Move): move is ByHand {
+  return move.is !== 'run' && move.is !== 'run-again' && move.is !== 'restore-again';
 }
 
 export function lineOf({ code, message, action }: Told): string {

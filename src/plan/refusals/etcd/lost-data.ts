@@ -1,19 +1,18 @@
 import type { Member } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
-import { advise, run } from '../../../model/advice.ts';
+import { advise } from '../../../model/advice.ts';
 import type { ErrorCode } from '../../../model/codes.ts';
 import { type Finding, finding, refusal } from '../../../model/finding.ts';
 import type { HostId } from '../../../model/ids.ts';
 import { quorumOf } from '../../../model/quorum.ts';
-import { joinWords } from '../../../model/text.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
 import { lossOf } from '../../../state/etcd/lost-member.ts';
-import { memberHealth } from '../../../state/etcd/member-health.ts';
 import { memberLists } from '../../../state/etcd/member-lists.ts';
 import { holdsData, isMember, presentMembers, voters } from '../../../state/etcd/new-member.ts';
 import { possibleVoters } from '../../../state/etcd/possible-voters.ts';
 import { restoredOn } from '../../../state/etcd/restored-on.ts';
 import { isBetween, isHalfRestored } from '../../../state/etcd/set-aside-data.ts';
+import { wayOut } from '../../../state/etcd/way-advice.ts';
 import { factIfKnown } from '../../../state/fact.ts';
 import { isRelocating } from '../../../state/network/relocation.ts';
 import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
@@ -37,7 +36,7 @@ function lossesIn(view: View, intent: IntentOf<'apply'>): readonly Finding[] {
   const gone = members.filter(({ host }) => lossOf(view, host) === 'data');
   const former = view.desired.leaving.flatMap(({ member, replaced }) => (member === null || replaced ? [] : [member]));
   const half = [...view.desired.members, ...former].filter(({ host }) => isHalfRestored(view, host));
-  if (half.length > 0) return half.map(({ host }) => halfRestored(host));
+  if (half.length > 0) return half.map(({ host }) => halfRestored(view, host));
   const losses = { members, gone, aside: gone.filter(({ host }) => isBetween(view, host)), former };
   const total = totalLoss(view, losses);
   if (total !== null) return [total];
@@ -64,50 +63,36 @@ function totalLoss(view: View, { members, gone, aside, former }: Losses): Findin
   // The data is not lost while a member that is being removed still has it. The other members can rejoin the cluster through that member.
   if (former.some(({ host }) => hasOurData(view, host)) || gone.length < members.length) return null;
   const moved = members.length > 0 ? aside : former.filter(({ host }) => isBetween(view, host));
-  if (moved.length > 0) return unfinished('safety.all-data-gone', moved);
+  if (moved.length > 0) return unfinished(view, 'safety.all-data-gone', moved);
   // `members` is empty when cluster.yaml lists none of etcd's existing members. In that case the data counts as lost only if every machine in `former` answers
   // and has no data.
   if (members.length === 0 && former.some(({ host }) => !isEmpty(view, host) || isUnreachable(view, host))) return null;
   const { cluster, config } = view.desired;
   const message = `no machine of ${cluster.name} has data in ${config.spec.etcd.dataDir} any more: only a backup can bring it back`;
-  return refusal('safety.all-data-gone', message);
+  const advice = advise`First check whether your cluster.yaml and vault are out of date: the cluster may have moved to other machines. ${wayOut(view)}`;
+  return { ...refusal('safety.all-data-gone', message), ...advice };
 }
 
 /**
  * Refuses to replace etcd members that have lost their data, if the remaining members are too few for a quorum. This function only counts members. A separate
  * safety rule checks the live quorum before each replacement.
  */
-function withoutQuorum(view: View, losses: Losses): Finding[] {
-  const { gone, aside, former } = losses;
+function withoutQuorum(view: View, { gone, aside, former }: Losses): Finding[] {
   // A restore leaves one voter, and sets the data of the others aside.
   const all = restoredOn(view) === undefined ? possibleVoters(view) : voters(view);
   const emptied = former.filter(({ host }) => isEmpty(view, host)).map(({ host }) => host);
   const able = all.filter(({ host }) => lossOf(view, host) !== 'data' && !emptied.includes(host));
   if (able.length >= quorumOf(all.length) && !membersMayHaveStarted(view)) return [];
-  if (aside.length > 0) return [unfinished('safety.data-gone', aside)];
+  if (aside.length > 0) return [unfinished(view, 'safety.data-gone', aside)];
   if (membersMayHaveStarted(view)) return gone.map(lostTooEarly);
   // If no member in cluster.yaml has lost its data (`gone` is empty), the refusals name the leaving members that have lost theirs. Those members still count
   // towards the quorum.
   const lost = gone.length > 0 ? gone : all.filter(({ host }) => emptied.includes(host) && !isUnreachable(view, host));
-  const source = all.some(({ host }) => hasOurData(view, host)) ? '--from-member' : 'FILE';
-  const restore = advise`First check whether the disk is simply not mounted. If the data is lost, do not start the member, and ${run('restore', source)}.`;
+  const advice = advise`First check whether the disk is simply not mounted, and do not start the member. ${wayOut(view)}`;
   return lost.map(({ host }) => {
     const message = `${host} has lost etcd’s data in ${view.desired.config.spec.etcd.dataDir}: keelson does not start this member again, and can replace it only when the others have a quorum`;
-    return { ...refusal('safety.data-gone', message, host), ...restore, ...listAgain(view, losses) };
+    return { ...refusal('safety.data-gone', message, host), ...advice };
   });
-}
-
-/**
- * Members that were deleted from cluster.yaml may still have data that can restore the quorum. If so, this advises the user to list them again, because keelson
- * repairs only machines that cluster.yaml lists.
- */
-function listAgain(view: View, { members, gone, former }: Losses): { action?: string } {
-  const held = former.filter(({ host }) => hasOurData(view, host) && memberHealth(view, host) !== null);
-  const kept = members.length - gone.length;
-  const isRestored = held.some(({ host }) => host === restoredOn(view));
-  const helps = isRestored || (held.length > 0 && kept + held.length >= quorumOf(members.length + former.length));
-  const action = `Put ${joinWords(held.map(({ host }) => host))} back into cluster.yaml, and run keelson apply. When etcd works, keelson apply can remove machines.`;
-  return helps ? { action } : {};
 }
 
 /** A machine that belongs to another cluster by now counts as unreachable, and its data is that cluster's. */
@@ -142,20 +127,21 @@ function lostTooEarly({ host }: Member): Finding {
 }
 
 /** Returns the finding for an unfinished restore that has moved the members' data aside. The data is not lost in this case. */
-function unfinished(code: ErrorCode, aside: readonly Member[]): Finding {
+function unfinished(view: View, code: ErrorCode, aside: readonly Member[]): Finding {
   const names = aside.map(({ host }) => host).join(', ');
-  return finding(code, 'error', `a restore has moved the etcd data on ${names} away, and has not finished`, {
-    action: 'Run the same keelson restore again. Or run keelson restore --undo, which brings back the old data.',
-  });
+  return finding(
+    code,
+    'error',
+    `a restore has moved the etcd data on ${names} away, and has not finished`,
+    wayOut(view),
+  );
 }
 
 /**
  * Returns the finding for an unfinished restore that has already replaced etcd's data. The vault does not have the new etcd cluster id yet. Without this
  * refusal, `apply` would wait for an etcd with the old id.
  */
-function halfRestored(host: HostId): Finding {
+function halfRestored(view: View, host: HostId): Finding {
   const message = `a restore has replaced the etcd data on ${host}, and has not finished`;
-  const action =
-    'Run the same keelson restore again. Or run keelson restore --undo, which brings back the data that this restore has saved first.';
-  return { ...refusal('safety.cluster-id', message, host), action };
+  return { ...refusal('safety.cluster-id', message, host), ...wayOut(view) };
 }

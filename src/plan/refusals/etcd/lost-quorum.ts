@@ -1,6 +1,5 @@
 import type { Member } from '../../../desired/types.ts';
 import type { View } from '../../../facts/types.ts';
-import { advise, putHostBack, run } from '../../../model/advice.ts';
 import { type Finding, refusal } from '../../../model/finding.ts';
 import { quorumOf } from '../../../model/quorum.ts';
 import { isBootstrapped } from '../../../ports/vault.ts';
@@ -9,6 +8,7 @@ import { lossOf } from '../../../state/etcd/lost-member.ts';
 import { currentLists } from '../../../state/etcd/member-lists.ts';
 import { holdsData } from '../../../state/etcd/new-member.ts';
 import { possibleVoters } from '../../../state/etcd/possible-voters.ts';
+import { wayOut } from '../../../state/etcd/way-advice.ts';
 import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
@@ -30,16 +30,8 @@ export const lostQuorum: PlanRefusal<IntentOf<'apply'>> = (view) => {
   if (away.length === 0) return [];
   const gone = away.filter(({ host }) => !leaving.some((one) => one.host === host && one.replaced));
   const names = away.map((member) => (gone.includes(member) ? member.host : `the machine that was ${member.host}`));
-  const destroyed = gone.flatMap(({ host }) => ['--destroyed', host]);
-  const restore = run('restore', able.length > 0 ? '--from-member' : 'FILE', ...destroyed);
   const message = `etcd has no quorum without machines that do not answer, and that cluster.yaml does not list: ${names.join(', ')}`;
-  // keelson repairs and restores only from machines that cluster.yaml lists.
-  const unlisted = able.every(({ host }) => leaving.some((one) => one.host === host)) ? able[0] : undefined;
-  const advice =
-    unlisted === undefined
-      ? advise`Bring enough of these machines back with their disks. If they are permanently lost, ${restore}.`
-      : advise`${putHostBack(unlisted.host)}, and ${run('apply')}. That machine still has etcd’s data.`;
-  return unlessUnmounted(view, [{ ...refusal('safety.quorum', message, away[0]?.host), ...advice }]);
+  return unlessUnmounted(view, [{ ...refusal('safety.quorum', message, away[0]?.host), ...wayOut(view) }]);
 };
 
 /** Refuses if the quorum needs leaving members whose machine answers while their etcd does not, as after their certificates have expired. */
@@ -53,6 +45,5 @@ function needsRepair(view: View, able: readonly Member[], quorum: number): Findi
   if (able.length - broken.length >= quorum) return [];
   const names = broken.join(', ');
   const message = `etcd has no quorum without members that do not work, and that cluster.yaml does not list: ${names}`;
-  const action = `Put ${names} back into cluster.yaml, and run keelson apply, which repairs etcd there. Afterwards keelson apply can remove machines.`;
-  return [{ ...refusal('safety.quorum', message, broken[0]), action }];
+  return [{ ...refusal('safety.quorum', message, broken[0]), ...wayOut(view) }];
 }

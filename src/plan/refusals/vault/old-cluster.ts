@@ -11,6 +11,7 @@ import { memberLists } from '../../../state/etcd/member-lists.ts';
 import { isMember } from '../../../state/etcd/new-member.ts';
 import { restoredOn } from '../../../state/etcd/restored-on.ts';
 import { isBetween, isHalfRestored, isUnused } from '../../../state/etcd/set-aside-data.ts';
+import { beforeRestore } from '../../../state/etcd/way-advice.ts';
 import { isUnreachable } from '../../../state/nodes/leaving-machine.ts';
 import type { IntentOf } from '../../types.ts';
 import type { PlanRefusal } from '../types.ts';
@@ -36,7 +37,8 @@ export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }
     return able.length > 0 && able.length >= quorumOf(voters.length) ? [{ able, of: voters.length }] : [];
   });
   const [first] = found;
-  if (first === undefined) return hasLostTrack(view, known) ? alive.map(mayRunRestored) : [];
+  if (first === undefined)
+    return hasLostTrack(view, known) ? alive.map((host) => ({ ...mayRunRestored(host), ...beforeRestore(alive) })) : [];
   const { able, of } = first;
   return able.map((name) => {
     const how =
@@ -44,7 +46,7 @@ export const oldCluster: PlanRefusal<IntentOf<'restore'>> = (view, { destroyed }
         ? 'as its only member'
         : `with ${able.length - 1} more: ${able.length} of ${of} members can continue without the others`;
     const message = `${name} does not answer, and may still run etcd ${how}`;
-    return refusal('restore.may-live', message, name as HostId);
+    return { ...refusal('restore.may-live', message, name as HostId), ...beforeRestore(able as HostId[]) };
   });
 };
 

@@ -21,6 +21,7 @@ import { lostQuorum } from '../../refusals/etcd/lost-quorum.ts';
 import { missingMounts } from '../../refusals/etcd/missing-mounts.ts';
 import { removedMembers } from '../../refusals/etcd/removed-members.ts';
 import { restartFounding } from '../../refusals/etcd/restart-founding.ts';
+import { secondCluster } from '../../refusals/etcd/second-cluster.ts';
 import { unknownMembers } from '../../refusals/etcd/unknown-members.ts';
 import { machineRemoval } from '../../refusals/machine-removal.ts';
 import { abandonedBalancer, idleBalancers } from '../../refusals/ownership/abandoned-balancer.ts';
@@ -44,6 +45,7 @@ import type { IntentOf } from '../../types.ts';
 /** The refusals of `apply`. `unreachableHosts` comes first, because only the first finding about an unreachable machine is shown. */
 export const applyRefusals: readonly PlanRefusal<IntentOf<'apply'>>[] = [
   unreachableHosts,
+  secondCluster,
   readOnlyHosts,
   newMistakes,
   duplicateHosts,
