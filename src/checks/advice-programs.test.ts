@@ -28,7 +28,7 @@ const EXEMPT = [
   // keelson does not manage these clusters yet, so it has no repair to offer.
   /checks\/inspect\/|src\/adoption\//,
   // keelson does not read the kernel's log, and has found these others empty or cut short.
-  /etcd-disk-space\.ts$|restore-pods\.ts$|status\/members\.ts$|etcd\/survivor\.ts$/,
+  /etcd-disk-space\.ts$|restore-pods\.ts$/,
 ];
 
 it('no other advice does either', () => {

@@ -104,12 +104,11 @@ function heardIn(input: StatusInput): Heard {
   return { members: membersIn(input), quorum: input.cluster.quorum, peerPort, withoutQuorum: wayOut(input.view) };
 }
 
-/** A member whose old disk is back after a restore never answers, so only its log tells that it has the data of another cluster. */
+/** A member whose old disk is back after a restore never answers, because it has the data of another cluster. */
 function lookAtIt({ view, cluster }: StatusInput, host: HostId): string {
-  const look =
-    'etcd runs there, but did not answer in time. It does not answer before it has found the other members. Read its log.';
-  const { dataDir } = view.desired.config.spec.etcd;
-  const rejoin = `If it reports a cluster ID mismatch, the data is from before a restore: move ${dataDir}/member out of that directory on ${host}, and run keelson apply.`;
+  const { dataDir, ports } = view.desired.config.spec.etcd;
+  const look = `etcd runs there, but did not answer in time. Check that it reaches the other members on port ${ports.peer}: it does not answer before it has found them.`;
+  const rejoin = `If the machine was away during a restore, it has the old data: move ${dataDir}/member out of that directory on ${host}, and run keelson apply.`;
   return cluster.quorumSeen ? `${look} ${rejoin}` : look;
 }
 
