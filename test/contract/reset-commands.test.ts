@@ -243,6 +243,12 @@ describe.runIf(linux)('remove-artefacts', () => {
 });
 
 describe.runIf(linux)('sweep-folders', () => {
+  it('removes the copies of a damaged kubelet.conf', () => {
+    for (const suffix of ['', '.damaged', '.damaged.~1~']) put(`own/kubelet.conf${suffix}`);
+    expect(run(sweepFolders([join(folder, 'own')], [])).exitCode).toBe(0);
+    expect(left()).toEqual(['own', 'own/kubelet.conf']);
+  });
+
   it('removes half-sent files, and of the named folders the empty ones', () => {
     for (const path of ['own/.keelson-tmp-1', 'shared/.keelson-part-2', 'shared/kubelet', 'full/x', 'full/.keelson-3'])
       put(path);

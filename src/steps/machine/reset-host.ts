@@ -106,7 +106,7 @@ export const resetHost = defineStep<Params, Params>({
     await restoreSysctls(ctx, previousSysctls(view, on));
     if (keepsDropIns(view, on, remains)) await mergeSettings(ctx, view, on, []);
     await removeSoftware(ctx, view, remains, socketPath(view.desired.criSocket));
-    await runOrThrow(ctx, sweepFolders(sweptFolders, ownFolders(remains)));
+    await runOrThrow(ctx, sweepFolders(['/etc/kubernetes', ...sweptFolders], ownFolders(remains)));
     await runOrThrow(ctx, forgetMachine(paths.record, paths.stateDirectory, ['/var/lib', '/usr', remains.dataDir]));
     if (remains.foreign.length > 0)
       ctx.note(`left in place, not keelson’s: ${remains.foreign.join(', ')}`, 'important');

@@ -89,7 +89,7 @@ export const resetHandlers = {
     const [count = '0', ...names] = args(c);
     for (const folder of names.slice(0, Number(count))) {
       for (const path of m.children(folder))
-        if (/^\.keelson-[^/]*$/.test(path.slice(folder.length + 1))) m.remove(path);
+        if (/^(?:\.keelson-|kubelet\.conf\.damaged)[^/]*$/.test(path.slice(folder.length + 1))) m.remove(path);
     }
     for (const folder of names.slice(Number(count))) if (m.children(folder).length === 0) m.remove(folder);
     return ok();

@@ -90,7 +90,7 @@ export function removeArtefacts(stamps: string): WriteCommand {
   return writeCommand('remove-artefacts', script(text, [stamps]), { timeoutMs: 60_000 });
 }
 
-/** Removes keelson's partly transferred files from `folders`. Then removes each directory in `own` that is empty. */
+/** Removes keelson's partly transferred files, and its copies of a damaged kubelet.conf, from `folders`. Then removes each directory in `own` that is empty. */
 export function sweepFolders(folders: readonly string[], own: readonly string[]): WriteCommand {
   const text = shellFile(import.meta.url, './sweep-folders.sh');
   return writeCommand('sweep-folders', script(text, [String(folders.length), ...folders, ...own]));

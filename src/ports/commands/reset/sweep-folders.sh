@@ -1,5 +1,5 @@
 #!/bin/sh
-# Removes partly transferred files, and then those of keelson's own folders that are empty.
+# Removes partly transferred files and the kept copies of a damaged kubelet.conf, and then those of keelson's own folders that are empty.
 # Arguments: the number of folders with half-sent files, these folders, then keelson's own folders.
 count=$1
 shift
@@ -8,7 +8,7 @@ while [ "$count" -gt 0 ]; do
   folder=$1
   shift
   [ -d "$folder" ] && [ ! -L "$folder" ] || continue
-  for file in "$folder"/.keelson-*; do
+  for file in "$folder"/.keelson-* "$folder"/kubelet.conf.damaged*; do
     [ ! -f "$file" ] || rm -f -- "$file" || exit 1
   done
 done
