@@ -135,7 +135,7 @@ async function startsOrExits(ctx: StepContext): Promise<string | null> {
   let log: readonly string[] = [];
   const late = await waitUntil(ctx, { withinMs: STARTS_MS, everyMs: POLL_MS, mayStop: true }, async () => {
     const status = await ctx.etcd.status(survivorEndpoint(ctx.host.id), ctx.signal);
-    if (status.is === 'ok') return status.value.leaderId === null ? 'it has not read its log yet' : null;
+    if (status.is === 'ok') return status.value.leaderId === null ? 'it has not replayed its WAL yet' : null;
     if (ctx.clock.monotonicMs() < nextLook) return status.message;
     nextLook = ctx.clock.monotonicMs() + LOOK_MS;
     const answer = await ifAnswered(runRead(ctx.host, readInitialCluster(), ctx.signal));
