@@ -57,7 +57,7 @@ export function networkApiAddresses(manifests: readonly KubeManifest[]): readonl
       change: (endpoint) => `Set k8sServiceHost and k8sServicePort to the endpoint ${endpoint} in Cilium’s values.`,
     },
     {
-      host: isMap(calico) ? String(calico.KUBERNETES_SERVICE_HOST ?? '') : '',
+      host: isMap(calico) && typeof calico.KUBERNETES_SERVICE_HOST === 'string' ? calico.KUBERNETES_SERVICE_HOST : '',
       setting: 'Calico’s kubernetesServiceEndpoint',
       change: (endpoint) =>
         `Set kubernetesServiceEndpoint to the endpoint ${endpoint} in Calico’s values. In a manifest, that is the ConfigMap kubernetes-services-endpoint.`,
