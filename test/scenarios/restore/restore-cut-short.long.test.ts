@@ -131,7 +131,7 @@ it('members that the quorum needs are named when they are stopped, and cluster.y
   sim.reconfigure(configOf(shape('1')));
   expect(await planOf(sim, shape('1'))).toHaveProperty(
     'refusals.0.action',
-    expect.stringMatching('^Put etcd-1, etcd-2 back into cluster.yaml'),
+    expect.stringMatching('^Put etcd-1 and etcd-2 back into cluster.yaml'),
   );
   for (const text of ['3', '1']) {
     sim.reconfigure(configOf(shape(text)));
