@@ -23,7 +23,7 @@ import { stepsNeeding } from '../safeguards.ts';
 
 type Asked = Pick<Ports, 'machines' | 'kube'>;
 
-/** Finds what a rebuild would delete from containerd for good: the data of others, and images that the node cannot get again. */
+/** Finds what a rebuild would permanently delete from containerd: the data of others, and images that the node cannot get again. */
 export async function findBeforeRebuild(made: MadePlan, ports: Asked, signal: AbortSignal): Promise<Finding[]> {
   const found: Finding[] = [];
   for (const { on } of stepsNeeding('rebuild', made)) {

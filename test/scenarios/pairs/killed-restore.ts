@@ -78,7 +78,7 @@ async function playStep(pair: Required<KilledRestore>, seed: number, mutation: M
     life.restores.over();
     if (sim.check().length > 0) return;
     await checkEnd(life, true);
-    // Whoever finishes the restore has meant to give up the old cluster's writes.
+    // A finished restore gives up the old cluster's writes on purpose.
     const mustStay = through !== undefined && copies.length > 0 && !(isOld && operator.hasRepeatedRestore);
     for (const one of mustStay ? sim.etcd.serving() : [])
       if (!has(one)) sim.violate('no-write-lost', `${one} lacks a write that ${copies.join(', ')} had kept`);
